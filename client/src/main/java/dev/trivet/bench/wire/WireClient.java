@@ -11,6 +11,8 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -31,6 +33,7 @@ public final class WireClient implements AutoCloseable {
 
   private final EventLoopGroup loop;
   private final Access access;
+  private final ChannelGroup channels;
 
   public WireClient(Access access) {
     this.access = access;
@@ -39,6 +42,7 @@ public final class WireClient implements AutoCloseable {
     this.loop =
         new MultiThreadIoEventLoopGroup(
             1, Thread.ofPlatform().name("bench-wire").daemon().factory(), handlers);
+    this.channels = new DefaultChannelGroup(loop.next(), true);
   }
 
   /**
@@ -71,6 +75,7 @@ public final class WireClient implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
+                    channels.add(channel);
                     encrypt(channel, address);
                     channel.pipeline().addLast(connection);
                   }
@@ -119,6 +124,9 @@ public final class WireClient implements AutoCloseable {
   /** Ends all connections; calls under way end with a failure. */
   @Override
   public void close() {
+    // A thread that is told to end while it runs tasks leaves its connections open, and their
+    // watchers would weigh on whatever is measured next.
+    channels.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
   }

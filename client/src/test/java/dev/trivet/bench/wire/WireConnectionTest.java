@@ -1,6 +1,7 @@
 package dev.trivet.bench.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
@@ -83,6 +84,22 @@ final class WireConnectionTest {
     etcd.close();
 
     assertThat(watch.failure.get(10, TimeUnit.SECONDS)).isNotEmpty();
+  }
+
+  @Test
+  void aClientThatIsClosedWhileItsThreadIsBusyLeavesNoCallOpen() throws Exception {
+    Answer watch = new Answer();
+    var _ = client.run(() -> connection.open("etcdserverpb.Watch/Watch", watch) != null);
+    Thread closing = Thread.ofPlatform().unstarted(client::close);
+
+    client.later(
+        () -> {
+          closing.start();
+          await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+        },
+        0);
+
+    assertThat(watch.failure.get(10, TimeUnit.SECONDS)).contains("the connection ended");
   }
 
   @Test
