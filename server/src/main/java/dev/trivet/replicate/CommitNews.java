@@ -22,6 +22,9 @@ final class CommitNews {
   /** So long commits are gathered that nobody waits for. */
   private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** To apply so much costs more than to be woken for it, and several at once hold others up. */
+  private static final int LARGE_BYTES = 8 << 10;
+
   /** Who read once reads again. */
   private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -68,14 +71,15 @@ final class CommitNews {
   /**
    * The commit that the next message tells, not above the one that is known.
    *
-   * @param hasEntries whether it has a reason of its own to be sent
+   * @param entryBytes about what its entries take; 0 when it has none
    */
-  long next(long commit, boolean hasEntries) {
+  long next(long commit, int entryBytes) {
     long now = nanos.getAsLong();
-    if (hasEntries) {
+    if (entryBytes > 0) {
       entryBefore = lastEntry;
       lastEntry = now;
       if (told != NONE
+          && entryBytes < LARGE_BYTES
           && !isAwaited
           && now - toldAt < GATHER_NANOS
           && now - readAt > READING_NANOS) {

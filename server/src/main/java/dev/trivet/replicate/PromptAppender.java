@@ -327,7 +327,8 @@ final class PromptAppender extends MessageAppender {
     if (count > 0) {
       getFollower().increaseNextIndex(request.getEntries(count - 1).getIndex() + 1);
     }
-    long commit = news.next(request.getLeaderCommit(), count > 0);
+    long commit =
+        news.next(request.getLeaderCommit(), count == 0 ? 0 : request.getSerializedSize());
     if (commit < request.getLeaderCommit()) {
       request = request.toBuilder().setLeaderCommit(commit).build();
     }

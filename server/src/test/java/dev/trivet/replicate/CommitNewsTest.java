@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 /** A busy writer's entries, one a millisecond; each commits the one before. */
 final class CommitNewsTest {
   private long now;
+  private int entryBytes = 300;
   private final CommitNews news = new CommitNews(() -> now);
 
   /** How many of so many entries told of a new commit. */
@@ -16,7 +17,7 @@ final class CommitNewsTest {
     long last = first - 1;
     for (long commit = first; commit < first + entries; commit++) {
       pass(1);
-      long told = news.next(commit, true);
+      long told = news.next(commit, entryBytes);
       assertThat(told).isBetween(last, commit);
       count += told > last ? 1 : 0;
       last = told;
@@ -31,6 +32,13 @@ final class CommitNewsTest {
   @Test
   void commitsThatNobodyWaitsForAreToldSomeAtATime() {
     assertThat(toldOf(1, 100)).isBetween(9, 12);
+  }
+
+  @Test
+  void largeEntriesDoNotPileUpAtAFollower() {
+    entryBytes = 30_000;
+
+    assertThat(toldOf(1, 100)).isEqualTo(100);
   }
 
   @Test
@@ -54,7 +62,7 @@ final class CommitNewsTest {
     pass(21);
 
     assertThat(news.isLate(100)).isTrue();
-    assertThat(news.next(100, false)).isEqualTo(100);
+    assertThat(news.next(100, 0)).isEqualTo(100);
     assertThat(news.isLate(100)).isFalse();
   }
 
@@ -70,9 +78,9 @@ final class CommitNewsTest {
 
   @Test
   void whoWritesNowAndThenIsNotMadeToWait() {
-    var _ = news.next(1, true);
+    var _ = news.next(1, entryBytes);
     pass(500);
-    var _ = news.next(1, true);
+    var _ = news.next(1, entryBytes);
 
     assertThat(news.isLate(2)).isTrue();
   }
