@@ -14,13 +14,34 @@ final class RatisParts {
     Object part = owner;
     try {
       for (String name : fields) {
-        Field field = part.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        part = field.get(part);
+        part = field(part, name).get(part);
       }
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this version of Ratis is made in another way", e);
+      throw madeOtherwise(e);
     }
     return part;
+  }
+
+  /**
+   * Puts another part in the place of one.
+   *
+   * @throws IllegalStateException when this version of Ratis has no such field
+   */
+  static void replace(Object owner, String name, Object part) {
+    try {
+      field(owner, name).set(owner, part);
+    } catch (ReflectiveOperationException e) {
+      throw madeOtherwise(e);
+    }
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  private static IllegalStateException madeOtherwise(ReflectiveOperationException cause) {
+    return new IllegalStateException("this version of Ratis is made in another way", cause);
   }
 }

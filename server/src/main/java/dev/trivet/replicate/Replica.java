@@ -202,6 +202,8 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     RaftServer.Division division = server.getDivision(group.getGroupId());
     ReplayedSegments.release(division, lastClosed);
     replicated.entries().afterEach(UnappliedEntries.forgetting(division));
+    replicated.writer().follow(division);
+    PromptAnswers.install(division, replicated.writer()::isThisThread, NetworkLoops.one());
     Replica replica =
         new Replica(
             config,

@@ -44,6 +44,7 @@ final class ReplicatedState extends BaseStateMachine {
   private final AppliedIndex applied;
   private final DurableVotes votes;
   private final DurableEntries entries = new DurableEntries();
+  private final LogWriter writer = new LogWriter();
   private final FolderSync folders;
   private final Consumer<Throwable> onFatal;
   private final SnapshotFolders snapshots = new SnapshotFolders();
@@ -92,6 +93,10 @@ final class ReplicatedState extends BaseStateMachine {
 
   DurableEntries entries() {
     return entries;
+  }
+
+  LogWriter writer() {
+    return writer;
   }
 
   SnapshotFolders snapshots() {
@@ -343,7 +348,7 @@ final class ReplicatedState extends BaseStateMachine {
           new IllegalStateException("the log is written before it was opened"));
     }
     try {
-      known.beforeSegmentSync();
+      known.beforeSegmentSync(writer.openSegment());
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       fail(e);

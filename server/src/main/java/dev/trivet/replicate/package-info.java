@@ -13,7 +13,8 @@
  * RaftSettings}; {@code RaftTransport}, by which Ratis speaks over the nodes' own network, and
  * which sees to it that terms, votes and entries are on disk before anybody is told of them ({@code
  * DurableVotes}, {@code DurableEntries}); and what a start has to mend before Ratis looks at its
- * folder ({@code VoteCopy}, {@code TornTail}, {@code CoveredSegment}, {@code MembersFile}).
+ * folder ({@code VoteCopy}, {@code TornTail}, {@code CoveredSegment}, {@code MembersFile}). Each
+ * entry takes less time for {@code SegmentChannel} and {@code PromptAnswers}.
  *
  * <p>Snapshots are checkpoints of the store ({@code SnapshotFolders}), sent by {@code
  * SnapshotSender}; {@code KeptLog} keeps the entries behind them for as long as somebody needs

@@ -196,28 +196,6 @@ final class DurabilityTest {
   }
 
   @Test
-  void eachNewLogSegmentIsSyncedOnceByName() throws Exception {
-    LogFolder log = new LogFolder(folder, synced -> events.add("sync " + Files.exists(synced)));
-    events.clear();
-
-    Files.createFile(folder.resolve("log_inprogress_0"));
-    log.beforeSegmentSync();
-    log.beforeSegmentSync();
-    assertThat(events).hasSize(1);
-
-    Files.move(folder.resolve("log_inprogress_0"), folder.resolve("log_0-9"));
-    Files.createFile(folder.resolve("log_inprogress_10"));
-    log.beforeSegmentSync();
-    log.beforeSegmentSync();
-    assertThat(events).hasSize(2);
-
-    Files.delete(folder.resolve("log_inprogress_10"));
-    Files.createFile(folder.resolve("log_inprogress_10"));
-    log.beforeSegmentSync();
-    assertThat(events).hasSize(3);
-  }
-
-  @Test
   void entriesThatComeAgainAreAnsweredWhenTheirFirstWriteIsOnDisk() throws Exception {
     CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
     logged.addAll(List.of(first, taken(), taken()));

@@ -1,0 +1,44 @@
+package dev.trivet.replicate;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is known of the part of Ratis that writes the log: its thread, and the file that it has
+ * open, in front of which a {@link SegmentChannel} is put.
+ */
+final class LogWriter {
+  private static final String FILE = "fileChannel";
+
+  private volatile @Nullable Object worker;
+  private volatile @Nullable Thread thread;
+  private @Nullable FileChannel segment;
+
+  /** Once Ratis runs. */
+  void follow(RaftServer.Division division) {
+    worker = RatisParts.of(division.getRaftLog(), "fileLogWorker");
+  }
+
+  /**
+   * The file that is about to be synced, the same object for as long as it stays open; null before
+   * {@link #follow}. For the log's thread alone.
+   */
+  @Nullable FileChannel openSegment() throws IOException {
+    Object known = worker;
+    // Ratis closes a segment before it opens another.
+    if (known != null && (segment == null || !segment.isOpen())) {
+      thread = Thread.currentThread();
+      Object buffer = RatisParts.of(known, "out", "out");
+      segment = new SegmentChannel((FileChannel) RatisParts.of(buffer, FILE));
+      RatisParts.replace(buffer, FILE, segment);
+    }
+    return segment;
+  }
+
+  /** Whether the caller is the log's thread; false until that has synced an entry. */
+  boolean isThisThread() {
+    return Thread.currentThread().equals(thread);
+  }
+}
