@@ -108,6 +108,8 @@ final class FirstBytes implements InternalProtocolNegotiator.ProtocolNegotiator 
       }
       if (isPrefaceSoFar) {
         context.pipeline().addAfter(context.name(), null, grpc.handler());
+        context.pipeline().addAfter(context.name(), null, new GatheredWrites());
+        context.channel().config().setAllocator(new SmallBuffers(context.alloc()));
         context.fireUserEventTriggered(
             InternalProtocolNegotiationEvent.withAttributes(
                 ready,
