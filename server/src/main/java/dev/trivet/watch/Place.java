@@ -1,7 +1,6 @@
 package dev.trivet.watch;
 
 import dev.trivet.state.entry.Change.KeysChanged;
-import java.util.Comparator;
 
 /**
  * Where a watcher is: everything before it is done.
@@ -10,9 +9,6 @@ import java.util.Comparator;
  * @param sub how many of that revision's events are done; 0 but for a revision that comes in pieces
  */
 record Place(long revision, int sub) implements Comparable<Place> {
-  private static final Comparator<Place> ORDER =
-      Comparator.comparingLong(Place::revision).thenComparingInt(Place::sub);
-
   static Place at(long revision) {
     return new Place(revision, 0);
   }
@@ -30,6 +26,8 @@ record Place(long revision, int sub) implements Comparable<Place> {
 
   @Override
   public int compareTo(Place other) {
-    return ORDER.compare(this, other);
+    return revision == other.revision
+        ? Integer.compare(sub, other.sub)
+        : Long.compare(revision, other.revision);
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.state.entry.Change.KeysChanged;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -45,10 +46,12 @@ final class SyncedWatches {
   Set<Watch> concernedBy(Batch batch) {
     Set<Watch> concerned = new LinkedHashSet<>(others);
     if (!byKey.isEmpty()) {
+      Set<ByteString> met = new HashSet<>();
       for (KeysChanged change : batch.revisions()) {
         for (Event event : change.events()) {
-          Set<Watch> watching = byKey.get(event.getKv().getKey());
-          if (watching != null) {
+          ByteString key = event.getKv().getKey();
+          Set<Watch> watching = byKey.get(key);
+          if (watching != null && met.add(key)) {
             concerned.addAll(watching);
           }
         }

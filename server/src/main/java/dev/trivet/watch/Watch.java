@@ -38,7 +38,7 @@ public final class Watch {
     this.sink = sink;
   }
 
-  /** Ends the watch: when this returns, the sink is called no more. */
+  /** Ends the watch: when this returns, the sink is told nothing more. */
   public void cancel() {
     end();
   }
@@ -84,6 +84,10 @@ public final class Watch {
     return sink.isReady();
   }
 
+  void flush() {
+    sink.flush();
+  }
+
   boolean isLate() {
     return isLate;
   }
@@ -113,17 +117,20 @@ public final class Watch {
     }
   }
 
+  /** The very list when all of it is wanted: by that a sink knows watchers that get the same. */
   private List<KeysChanged> wanted(List<KeysChanged> revisions) {
     List<KeysChanged> wanted = new ArrayList<>(revisions.size());
+    int whole = 0;
     for (KeysChanged change : revisions) {
       if (next.isBefore(Place.after(change))) {
         KeysChanged part = wanted(change);
         if (!part.events().isEmpty() || isEndOfBegun(change)) {
           wanted.add(part);
+          whole += part.events().size() == change.events().size() ? 1 : 0;
         }
       }
     }
-    return wanted;
+    return whole == revisions.size() ? revisions : wanted;
   }
 
   /** The sink waits for it, even if there is nothing more in it. */

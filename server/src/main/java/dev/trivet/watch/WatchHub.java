@@ -50,7 +50,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   /**
    * After a change has gone to many, the next ones are gathered for so long for each of them: a
    * message costs a watcher and this node about the same whatever it holds. To hand one to a
-   * watcher takes a third of this.
+   * watcher takes a tenth of this.
    */
   private static final long GATHER_NANOS_EACH = 15_000;
 
@@ -72,11 +72,14 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   private final List<Watch> unsynced = new ArrayList<>();
   private final Recent recent = new Recent();
 
+  /** Who was given the present batch; their sinks may still hold it back. */
+  private final List<Watch> served = new ArrayList<>();
+
   /** The feed is left alone until then. */
   private long pausedUntil;
 
   /** The last round left the feed alone, so there may be something in it. */
-  private boolean isGathering;
+  private volatile boolean isGathering;
 
   /** Synced watchers have everything up to this revision. Written by the dispatcher. */
   private volatile long seen;
@@ -173,7 +176,11 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     // Looked at again: who came meanwhile waits for a revision that was skipped above. Who comes
     // later counts itself first and wakes the dispatcher then.
     if (isWatched || count.get() > 0) {
-      wake();
+      isAwake.set(true);
+      // Otherwise it comes by itself, and would leave the feed alone if it came before.
+      if (!isGathering) {
+        LockSupport.unpark(dispatcher);
+      }
     }
   }
 
@@ -300,6 +307,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
         fallBehind(watch);
       }
     }
+    flush();
     seen = Math.max(seen, batch.last());
     pausedUntil =
         nanos.getAsLong() + Math.min(GATHER_NANOS_MAX, GATHER_NANOS_EACH * concerned.size());
@@ -332,15 +340,24 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
 
   /** One batch for each unsynced watcher that is ready. True if there is more to do. */
   private boolean catchUp() {
-    unsynced.sort(Comparator.comparing(Watch::place));
+    if (unsynced.isEmpty()) {
+      return false;
+    }
+    List<Watch> ready =
+        unsynced.stream()
+            .filter(Watch::isReady)
+            .sorted(Comparator.comparing(Watch::place))
+            .toList();
     Batch batch = null;
     boolean hasMore = false;
-    for (Watch watch : unsynced) {
+    for (Watch watch : ready) {
+      // Those before it may have filled its stream.
       if (!watch.isReady()) {
         continue;
       }
       // Watchers are sorted: the batch that served the last one often serves the next.
       if (batch == null || !watch.place().isBefore(batch.end())) {
+        flush();
         batch = read(watch);
       }
       if (batch != null) {
@@ -348,6 +365,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
       }
       hasMore |= !watch.isOver();
     }
+    flush();
     for (Watch watch : unsynced) {
       if (watch.next() > seen) {
         synchronize(watch);
@@ -393,8 +411,14 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     watch.end(sink -> sink.onCompacted(compacted));
   }
 
-  private static void deliver(Watch watch, Batch batch) {
+  private void flush() {
+    served.forEach(Watch::flush);
+    served.clear();
+  }
+
+  private void deliver(Watch watch, Batch batch) {
     if (watch.isReady()) {
+      served.add(watch);
       try {
         watch.deliver(batch);
       } catch (RuntimeException e) {

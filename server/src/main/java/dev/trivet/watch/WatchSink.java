@@ -22,6 +22,12 @@ public interface WatchSink {
    */
   void onEvents(List<KeysChanged> revisions);
 
+  /**
+   * The other watchers have had the same revisions: events that were held back to go with theirs
+   * are to be sent now. Follows {@link #onEvents} even when the watch has ended in between.
+   */
+  default void flush() {}
+
   /** The watch is over: it is behind this oldest readable revision. */
   void onCompacted(long compactedRevision);
 

@@ -39,6 +39,11 @@ final class MessageOrder {
     return only == null || only == watchId;
   }
 
+  /** Whether nobody is inside a revision, so that no message waits here. */
+  boolean isOpenToAll() {
+    return inside == null;
+  }
+
   boolean isFull() {
     return waiting.size() >= MAX_WAITING;
   }

@@ -2,6 +2,7 @@ package dev.trivet.api.etcd;
 
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.port.Bundle;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.WatchCreateRequest;
@@ -45,6 +46,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Headers headers;
   private final ServerCallStreamObserver<WatchResponse> observer;
   private final MessageOrder order;
+  private final SharedEvents shared;
   private final Caller caller;
   private final Map<Long, Watching> watches = new HashMap<>();
 
@@ -77,6 +79,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     this.headers = headers;
     this.observer = observer;
     this.order = new MessageOrder(observer);
+    this.shared = new SharedEvents(headers, Bundle.ofThisCall());
   }
 
   @Override
@@ -349,15 +352,21 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
     @Override
     public void onEvents(List<KeysChanged> revisions) {
-      List<WatchResponse> messages = EventMessages.of(headers, id, isFragmenting, revisions);
       synchronized (WatchStream.this) {
         if (watches.get(id) == this) {
           heardNanos = System.nanoTime();
           sentRevision = revisions.getLast().revision();
           WatchStream.this.sentRevision = Math.max(WatchStream.this.sentRevision, sentRevision);
-          messages.forEach(WatchStream.this::send);
+          if (!order.isOpenToAll() || !shared.offer(id, revisions)) {
+            EventMessages.of(headers, id, isFragmenting, revisions).forEach(WatchStream.this::send);
+          }
         }
       }
+    }
+
+    @Override
+    public void flush() {
+      shared.flush();
     }
 
     @Override

@@ -203,7 +203,7 @@ public final class ClientPort implements AutoCloseable {
     builder.intercept(new UnreadableRequests());
     // gRPC calls the interceptor that was added last first.
     served.interceptors().reversed().forEach(builder::intercept);
-    builder.addTransportFilter(answers).intercept(answers);
+    builder.addTransportFilter(answers).intercept(answers).intercept(new Bundle.Giver());
     if (otherwise != null) {
       builder.fallbackHandlerRegistry(otherwise);
     }

@@ -8,6 +8,10 @@
  * an {@link dev.trivet.api.port.HttpConversation}; one that asks for it becomes a {@code
  * WebSocketConnection}, over which a conversation goes on in messages.
  *
+ * <p>What gRPC sends is mostly small, and each piece has its price: {@code GatheredWrites} and
+ * {@code SmallBuffers} lower it for all calls, a {@link dev.trivet.api.port.Bundle} for a stream
+ * that has many messages at once.
+ *
  * <p>Guarantees: one request at a time per HTTP connection, answered in order; bodies, headers,
  * connections and silence are limited; a handler may block, for it runs on a virtual thread. Event
  * loops own the connections and run no handler, and of gRPC's calls only those that a {@link

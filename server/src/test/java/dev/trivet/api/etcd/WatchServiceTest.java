@@ -91,6 +91,28 @@ final class WatchServiceTest {
     assertThat(eventsOf(7)).extracting(Event::getType).containsExactly(Event.EventType.DELETE);
   }
 
+  /** Of sizes that go as a bundle, that fill several, and that go alone. */
+  @Test
+  void manyWatchersOfAStreamEachGetAllEventsInOrderWhateverTheirSizes() {
+    int watchers = 30;
+    for (int id = 0; id < watchers; id++) {
+      create(watching("watch/crowd").setPrevKv(id % 7 == 0));
+    }
+    inbox.awaitCount(watchers);
+    List<Integer> sizes = List.of(1, 20_000, 2, 100_000, 3, 4);
+
+    for (int size : sizes) {
+      ByteString value = ByteString.copyFrom(new byte[size]);
+      var _ = keys.put(PutRequest.newBuilder().setKey(key("watch/crowd")).setValue(value).build());
+    }
+    inbox.awaitThat(all -> eventsIn(all).size() >= watchers * sizes.size());
+
+    for (int id = 0; id < watchers; id++) {
+      assertThat(eventsOf(id)).map(event -> event.getKv().getValue().size()).isEqualTo(sizes);
+      assertThat(eventsOf(id).getLast().hasPrevKv()).isEqualTo(id % 7 == 0);
+    }
+  }
+
   @Test
   void afterItsCancellationAWatcherHearsNothing() {
     create(watching("watch/cancel"));
