@@ -49,6 +49,8 @@ public final class Rehearsal {
       List<String> words = List.of(arguments);
       new Rehearsal(Path.of(words.get(0)))
           .run(Long.parseLong(words.get(1)), words.subList(2, words.size()));
+      // Last: until here the compiler is to learn as much as it can.
+      CompilerPriority.lower();
       code = 0;
     } finally {
       // Whatever still runs: it is only a rehearsal.

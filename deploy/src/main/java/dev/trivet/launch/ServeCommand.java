@@ -222,6 +222,7 @@ final class ServeCommand implements Callable<Integer> {
       if (logFormat == LogOptions.Format.text) {
         Banner.print(node, options, System.err);
       }
+      CompilerPriority.lower();
       return failed(node, end.get());
     } catch (InterruptedException _) {
       // Told to stop: the node is closed by now.
