@@ -40,6 +40,9 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   /** A watch above this is refused. */
   public static final int MAX_WATCHES = 100_000;
 
+  /** So many sinks hold events back at most: each may have a copy of its own. */
+  static final int MAX_UNFLUSHED = 512;
+
   /** The first revision that can have events: a fresh store is at 1. */
   private static final long FIRST_REVISION = 2;
 
@@ -417,6 +420,9 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   }
 
   private void deliver(Watch watch, Batch batch) {
+    if (served.size() == MAX_UNFLUSHED) {
+      flush();
+    }
     if (watch.isReady()) {
       served.add(watch);
       try {

@@ -23,7 +23,7 @@ public interface WatchSink {
   void onEvents(List<KeysChanged> revisions);
 
   /**
-   * The other watchers have had the same revisions: events that were held back to go with theirs
+   * Enough other watchers have had the same revisions: events that were held back to go with theirs
    * are to be sent now. Follows {@link #onEvents} even when the watch has ended in between.
    */
   default void flush() {}

@@ -68,6 +68,26 @@ final class WatchHubTest {
   }
 
   @Test
+  void howeverManyWatchOnlySomeHoldEventsBackAtOnceAndNoneAfterARound() {
+    History history = new History();
+    List<Watcher> watchers = new ArrayList<>();
+    List<Long> holding = new ArrayList<>();
+    Interest counting = _ -> holding.add(watchers.stream().filter(Watcher::isUnflushed).count());
+    try (WatchHub hub = new WatchHub(history)) {
+      hub.begin();
+      for (int i = 0; i < 2 * WatchHub.MAX_UNFLUSHED + 1; i++) {
+        watchers.add(new Watcher(hub, 0, counting));
+      }
+
+      hub.onApplied(history.append(new Random(1)));
+      var _ = hub.round();
+
+      assertThat(holding).allMatch(count -> count < WatchHub.MAX_UNFLUSHED);
+      assertThat(watchers).allMatch(each -> each.calls() == 1).noneMatch(Watcher::isUnflushed);
+    }
+  }
+
+  @Test
   void aWatcherBehindTheCompactionIsToldItsRevision() {
     History history = new History();
     Random random = new Random(1);

@@ -22,6 +22,7 @@ final class Watcher implements WatchSink {
   private boolean isCancelled;
   private boolean isCalledAfterCancel;
   private boolean isInside;
+  private boolean isUnflushed;
   private long compacted;
   private @Nullable TrivetException failure;
   private final History history;
@@ -120,6 +121,16 @@ final class Watcher implements WatchSink {
       isInside = !change.isLast();
     }
     calls++;
+    isUnflushed = true;
+  }
+
+  @Override
+  public synchronized void flush() {
+    isUnflushed = false;
+  }
+
+  synchronized boolean isUnflushed() {
+    return isUnflushed;
   }
 
   @Override

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Bundle {
   /** Of one message. A larger one gains nothing here. */
-  public static final int MAX_MESSAGE_BYTES = 64 << 10;
+  public static final int MAX_MESSAGE_BYTES = 32 << 10;
 
   private static final int FULL_BYTES = 128 << 10;
   private static final Context.Key<Bundle> CURRENT = Context.key("bundle");

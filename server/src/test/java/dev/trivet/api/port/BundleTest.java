@@ -86,7 +86,7 @@ final class BundleTest {
     List<WatchResponse> sent = new ArrayList<>(List.of(FIRST));
 
     for (int id = 0; id < 500; id++) {
-      sent.add(message(id, random.nextInt(1 << random.nextInt(17))));
+      sent.add(message(id, random.nextInt(1 << random.nextInt(15))));
       if (random.nextInt(40) == 0) {
         call.observer().onNext(sent.getLast());
       } else {
