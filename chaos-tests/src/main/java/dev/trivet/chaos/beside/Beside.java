@@ -76,7 +76,7 @@ public final class Beside implements Callable<Integer> {
       names = "--warm",
       paramLabel = "SECONDS",
       description =
-          "Of puts and of gets, by 64 clients and by one, on each system before the first run"
+          "Of each load on each system before the first run; puts and gets by 64 clients, then one"
               + " (${DEFAULT-VALUE}).")
   private int warmSeconds = 40;
 
@@ -141,7 +141,7 @@ public final class Beside implements Callable<Integer> {
     if (warmSeconds == 0) {
       return;
     }
-    for (Task task : tasks(List.of(Task.Load.PUT, Task.Load.GET), WARMING_CLIENTS)) {
+    for (Task task : tasks(loads, WARMING_CLIENTS)) {
       for (Plain nodes : both) {
         var _ = run(task, nodes, warmSeconds);
       }
