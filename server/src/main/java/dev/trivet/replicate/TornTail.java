@@ -10,7 +10,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.zip.CRC32C;
+import java.util.OptionalInt;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,8 +22,11 @@ import org.slf4j.LoggerFactory;
  * checksum, which it takes for damage: the node would never start again. An entry is torn when a
  * whole sector of it, or its part of one, is still zero: then the sync that covers it never
  * returned, and neither it nor any later entry was acknowledged. Any other wrong byte may belong to
- * an acknowledged entry: the node must not start without it. (A wrong bit in an entry's length, or
- * in one that has a sector of zeros of its own, cannot be told from a torn entry.)
+ * an acknowledged entry: the node must not start without it.
+ *
+ * <p>An entry may have blank sectors of its own, and a wrong length may reach into the zeros behind
+ * the log. So one that a single other bit would make whole is damaged too, unless that bit would
+ * have been the only one of its sector. More wrong bits in such an entry look like a crash.
  *
  * <p>A segment, as Ratis 3.3 writes it: a header, then for each entry its length as a varint, so
  * many bytes, and the CRC-32C of both, big-endian; zeros up to the end.
@@ -35,7 +38,6 @@ final class TornTail {
   static final String OPEN_SEGMENT = "log_inprogress_";
 
   private static final int SECTOR = 512;
-  private static final int CHECKSUM_BYTES = Integer.BYTES;
   private static final int MAX_LENGTH_BYTES = 5;
   private static final int PAYLOAD_BITS = 7;
   private static final int MORE = 0x80;
@@ -102,7 +104,7 @@ final class TornTail {
     if (isBlank(start, log.limit())) {
       return log.limit();
     }
-    if (index <= applied || !isTorn(start)) {
+    if (index <= applied || !isTorn(start) || hasFlippedBit(start) || hasFlippedLength(start)) {
       throw ErrorCode.DATA_CORRUPT.exception(
           "%s is damaged at byte %d, in entry %d: this node must not go on under its old identity"
                   .formatted(segment, start, index)
@@ -116,12 +118,43 @@ final class TornTail {
       return false;
     }
     int end = recordEnd(start);
-    if (end == start || end > log.limit()) {
-      return false;
+    return isInFile(start, end) && RecordChecksum.isRight(log.slice(start, end - start));
+  }
+
+  private boolean isInFile(int start, int end) {
+    return end - start > RecordChecksum.BYTES && end <= log.limit();
+  }
+
+  private boolean hasFlippedBit(int start) {
+    return flippedByte(start, recordEnd(start)).isPresent();
+  }
+
+  private boolean hasFlippedLength(int start) {
+    for (int bit = 0; bit < lengthBytes(start).length * Byte.SIZE; bit++) {
+      byte[] other = lengthBytes(start);
+      other[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
+      if (flippedByte(start, recordEnd(start, other)).equals(OptionalInt.of(bit / Byte.SIZE))) {
+        return true;
+      }
     }
-    CRC32C checksum = new CRC32C();
-    checksum.update(log.slice(start, end - CHECKSUM_BYTES - start));
-    return (int) checksum.getValue() == log.getInt(end - CHECKSUM_BYTES);
+    return false;
+  }
+
+  /** Counted from the start; none where a sector that was not written explains it as well. */
+  private OptionalInt flippedByte(int start, int end) {
+    // Most torn entries lack their end: chance must not make damaged ones of them.
+    if (!isInFile(start, end) || isBlank(end - RecordChecksum.BYTES, end)) {
+      return OptionalInt.empty();
+    }
+    return RecordChecksum.flippedByte(log.slice(start, end - start)).stream()
+        .filter(offset -> !isSectorBlank(start + offset, start, end))
+        .findAny();
+  }
+
+  /** The sector of a position, as far as it belongs to the entry between start and end. */
+  private boolean isSectorBlank(int position, int start, int end) {
+    int next = nextSector(position);
+    return isBlank(Math.max(start, next - SECTOR), Math.min(end, next));
   }
 
   private boolean isTorn(int start) {
@@ -130,7 +163,7 @@ final class TornTail {
       return true;
     }
     for (int from = start; from < end; from = nextSector(from)) {
-      if (isBlank(from, Math.min(end, nextSector(from)))) {
+      if (isSectorBlank(from, start, end)) {
         return true;
       }
     }
@@ -145,17 +178,28 @@ final class TornTail {
     if (SegmentedRaftLogFormat.isTerminator(log.get(start))) {
       return Math.min(log.limit(), nextSector(start));
     }
+    return recordEnd(start, lengthBytes(start));
+  }
+
+  private static int recordEnd(int start, byte[] lengthBytes) {
     int length = 0;
-    for (int i = 0; i < MAX_LENGTH_BYTES && start + i < log.limit(); i++) {
-      byte next = log.get(start + i);
+    for (int i = 0; i < lengthBytes.length; i++) {
+      byte next = lengthBytes[i];
       length |= (next & (MORE - 1)) << (i * PAYLOAD_BITS);
       if ((next & MORE) == 0) {
         return length < 0 || length > RaftSettings.MAX_ENTRY_BYTES
             ? start
-            : start + i + 1 + length + CHECKSUM_BYTES;
+            : start + i + 1 + length + RecordChecksum.BYTES;
       }
     }
     return start;
+  }
+
+  /** A copy of all that may belong to an entry's length. */
+  private byte[] lengthBytes(int start) {
+    byte[] bytes = new byte[Math.min(MAX_LENGTH_BYTES, log.limit() - start)];
+    log.get(start, bytes);
+    return bytes;
   }
 
   private static int nextSector(int position) {

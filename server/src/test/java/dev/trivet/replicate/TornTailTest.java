@@ -1,5 +1,6 @@
 package dev.trivet.replicate;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,6 +30,9 @@ final class TornTailTest {
   private static final int PADDING = 64 << 10;
   private static final long NOTHING_APPLIED = -1;
 
+  /** Has blank sectors of its own, as values and files do, and one with a single bit. */
+  private static final String SPARSE = "\0".repeat(2 * SECTOR) + "\1" + "\0".repeat(2 * SECTOR);
+
   @TempDir Path folder;
   private Path data;
   private Path segment;
@@ -45,7 +49,8 @@ final class TornTailTest {
     try (Cluster cluster = Cluster.of(1, folder, Cluster.PACE)) {
       Node node = cluster.leader();
       for (int i = 0; i < 12; i++) {
-        var _ = Cluster.get(node.replica.propose(command(i, random.nextInt(12_000))));
+        String content = (i % 2 == 0 ? SPARSE : "") + "x".repeat(random.nextInt(SECTOR, 12_000));
+        var _ = Cluster.get(node.replica.propose(command(i, content)));
       }
       data = cluster.folderOf(node.self);
     }
@@ -78,7 +83,7 @@ final class TornTailTest {
   void aNodeWithATornEntryStartsAndGoesOn() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder.resolve("again"), Cluster.PACE)) {
       Node node = cluster.leader();
-      Committed kept = Cluster.get(node.replica.propose(command(1, 10)));
+      Committed kept = Cluster.get(node.replica.propose(command(1, "kept")));
       cluster.stop(node);
       Path file = openSegment(cluster.folderOf(node.self));
       byte[] before = Files.readAllBytes(file);
@@ -91,7 +96,7 @@ final class TornTailTest {
 
       Node again = cluster.start(node.self);
 
-      Committed next = Cluster.get(cluster.leader().replica.propose(command(2, 10)));
+      Committed next = Cluster.get(cluster.leader().replica.propose(command(2, "next")));
       assertThat(next.index()).isGreaterThan(kept.index());
       assertThat(again.fatal).isEmpty();
     }
@@ -135,24 +140,40 @@ final class TornTailTest {
   }
 
   @Test
-  void aWrongByteBehindTheLengthIsNotTakenForATornEntry() throws IOException {
+  void aWrongBitBehindTheLengthIsNotTakenForATornEntryEvenAmongZeros() throws IOException {
     Random random = new Random(11);
     for (int i = 0; i < 200; i++) {
-      byte[] damaged = padded(whole);
       int entry = random.nextInt(bounds.size() - 1);
-      int content = bounds.get(entry) + MAX_LENGTH;
-      int at = content + random.nextInt(bounds.get(entry + 1) - content);
-      damaged[at] ^= (byte) (1 << random.nextInt(8));
-      Files.write(segment, damaged);
-
-      assertThatThrownBy(() -> TornTail.cut(data, NOTHING_APPLIED))
-          .as("a bit at %d", at)
-          .isInstanceOfSatisfying(
-              TrivetException.class,
-              refused -> assertThat(refused.code()).isEqualTo(ErrorCode.DATA_CORRUPT))
-          .hasMessageContaining("trivet cluster add");
-      assertThat(Files.readAllBytes(segment)).isEqualTo(damaged);
+      int at = random.nextInt(bounds.get(entry) + MAX_LENGTH, bounds.get(entry + 1));
+      mustRefuseFlipped(at, 1 << random.nextInt(Byte.SIZE));
     }
+  }
+
+  @Test
+  void noWrongBitOfALengthIsTakenForATornEntry() throws IOException {
+    for (int start : bounds.subList(0, bounds.size() - 1)) {
+      mustRefuseEachBit(start, start + MAX_LENGTH);
+    }
+  }
+
+  @Test
+  void noWrongBitOfAChecksumIsTakenForATornEntry() throws IOException {
+    for (int end : bounds.subList(1, bounds.size())) {
+      mustRefuseEachBit(end - Integer.BYTES, end);
+    }
+  }
+
+  @Test
+  void aWrongByteIsRefusedWhereNoSectorIsBlank() throws IOException {
+    mustRefuseFlipped(bounds.getLast() - SECTOR, 0xff);
+  }
+
+  @Test
+  void aSectorThatWasNotWrittenIsTornThoughItWouldHaveHadOneBitOnly() throws IOException {
+    int lone = new String(whole, ISO_8859_1).indexOf(SPARSE) + SPARSE.indexOf(1);
+    int start = bounds.stream().filter(bound -> bound < lone).toList().getLast();
+
+    mustCutAt(start, lone, lone + 1);
   }
 
   @Test
@@ -173,6 +194,9 @@ final class TornTailTest {
   private void mustCutAt(int start, int from, int to) throws IOException {
     byte[] crashed = padded(whole);
     Arrays.fill(crashed, from, to, (byte) 0);
+    if (Arrays.equals(crashed, padded(whole))) {
+      return;
+    }
     Files.write(segment, crashed);
 
     TornTail.cut(data, NOTHING_APPLIED);
@@ -180,6 +204,31 @@ final class TornTailTest {
     assertThat(Files.readAllBytes(segment))
         .as("bytes %d to %d of the entry at %d", from, to, start)
         .isEqualTo(Arrays.copyOf(whole, start));
+  }
+
+  private void mustRefuseEachBit(int from, int to) throws IOException {
+    for (int at = from; at < to; at++) {
+      for (int bit = 0; bit < Byte.SIZE; bit++) {
+        mustRefuseFlipped(at, 1 << bit);
+      }
+    }
+  }
+
+  private void mustRefuseFlipped(int at, int bits) throws IOException {
+    byte[] damaged = padded(whole);
+    damaged[at] ^= (byte) bits;
+    if (damaged[at] == 0) {
+      // It may have been the last bit of its sector: that is what a crash leaves, too.
+      return;
+    }
+    Files.write(segment, damaged);
+
+    assertThatThrownBy(() -> TornTail.cut(data, NOTHING_APPLIED), "bits %x at %d", bits, at)
+        .isInstanceOfSatisfying(
+            TrivetException.class,
+            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.DATA_CORRUPT))
+        .hasMessageContaining("trivet cluster add");
+    assertThat(Files.readAllBytes(segment)).isEqualTo(damaged);
   }
 
   private static Path openSegment(Path data) throws IOException {
@@ -191,9 +240,9 @@ final class TornTailTest {
     }
   }
 
-  private static Command command(int number, int length) {
+  private static Command command(int number, String content) {
     return Command.newBuilder()
-        .setCreateVolume(CreateVolume.newBuilder().setName("v" + number + "x".repeat(length)))
+        .setCreateVolume(CreateVolume.newBuilder().setName("v" + number + content))
         .build();
   }
 
