@@ -11,6 +11,25 @@ import org.apache.ratis.server.RaftServer;
 
 /** What a {@link ReadBarriers round} asks of this node's Raft and of the other voters. */
 interface Electorate {
+  /** How hard a voter is asked. */
+  enum Attempt {
+    /** Others can be asked instead: it is given up soon, and at once without a connection. */
+    FIRST(Duration.ofMillis(100)),
+    /** The read fails without it: a connection is waited for, too. */
+    LAST(Duration.ofSeconds(2));
+
+    private final Duration patience;
+
+    Attempt(Duration patience) {
+      this.patience = patience;
+    }
+
+    /** It fails when there is no answer by then. */
+    Duration patience() {
+      return patience;
+    }
+  }
+
   RaftPeerId self();
 
   /** The newest term that this node knows. */
@@ -25,12 +44,8 @@ interface Electorate {
 
   RaftConfiguration configuration();
 
-  /**
-   * The newest term that another voter knows when it is asked, which is after this call.
-   *
-   * @param patience fails when there is no answer by then
-   */
-  CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Duration patience);
+  /** The newest term that another voter knows when it is asked, which is after this call. */
+  CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Attempt attempt);
 
   /** Ratis on this node, and the other nodes by the peer port. */
   record OfRatis(RaftServer.Division division, PeerCalls calls) implements Electorate {
@@ -65,8 +80,8 @@ interface Electorate {
     }
 
     @Override
-    public CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Duration patience) {
-      return calls.observeTerm(RaftPeers.member(voter, Member.Role.VOTER), patience);
+    public CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Attempt attempt) {
+      return calls.observeTerm(RaftPeers.member(voter, Member.Role.VOTER), attempt);
     }
   }
 }

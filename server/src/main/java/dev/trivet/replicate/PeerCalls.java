@@ -75,9 +75,15 @@ final class PeerCalls {
         .thenApply(ReadBarrierResponse::getIndex);
   }
 
-  CompletableFuture<ObserveTermResponse> observeTerm(Member member, Duration patience) {
+  CompletableFuture<ObserveTermResponse> observeTerm(Member member, Electorate.Attempt attempt) {
     return call(
-        () -> stub(member, patience).observeTerm(ObserveTermRequest.getDefaultInstance()),
+        () -> {
+          PeersGrpc.PeersFutureStub stub = stub(member, attempt.patience());
+          // A channel that was refused once fails calls until its next connection is made, also
+          // while that is under way to a node that is back.
+          return (attempt == Electorate.Attempt.LAST ? stub.withWaitForReady() : stub)
+              .observeTerm(ObserveTermRequest.getDefaultInstance());
+        },
         failure -> unreachable(member, failure));
   }
 

@@ -3,7 +3,7 @@ package dev.trivet.replicate;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.peer.ObserveTermResponse;
 import dev.trivet.proto.peer.ReadBarrierRequest;
-import java.time.Duration;
+import dev.trivet.replicate.Electorate.Attempt;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -37,11 +37,6 @@ import org.apache.ratis.server.RaftConfiguration;
  * so can serve stale values.
  */
 final class ReadBarriers {
-  /** By then who is asked first has answered, or the others are asked as well. */
-  private static final Duration FIRST_PATIENCE = Duration.ofMillis(100);
-
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
-
   private final Electorate electorate;
 
   /** Who did not answer when it was asked last, and is asked after the others. */
@@ -99,7 +94,7 @@ final class ReadBarriers {
       for (RaftPeer voter : others) {
         if (!isMajority(asked, configuration)) {
           asked.add(voter.getId());
-          ask(configuration, voter, FIRST_PATIENCE, _ -> askAll(configuration, others));
+          ask(configuration, voter, Attempt.FIRST, _ -> askAll(configuration, others));
         }
       }
     }
@@ -107,7 +102,7 @@ final class ReadBarriers {
     private void askAll(RaftConfiguration configuration, List<RaftPeer> others) {
       if (!hasAskedAll.getAndSet(true)) {
         for (RaftPeer voter : others) {
-          ask(configuration, voter, PATIENCE, why -> miss(configuration, voter.getId(), why));
+          ask(configuration, voter, Attempt.LAST, why -> miss(configuration, voter.getId(), why));
         }
       }
     }
@@ -141,14 +136,11 @@ final class ReadBarriers {
      * @param onMiss told why there is no answer
      */
     private void ask(
-        RaftConfiguration configuration,
-        RaftPeer voter,
-        Duration patience,
-        Consumer<String> onMiss) {
+        RaftConfiguration configuration, RaftPeer voter, Attempt attempt, Consumer<String> onMiss) {
       String id = voter.getId().toString();
       var _ =
           electorate
-              .observeTerm(voter, patience)
+              .observeTerm(voter, attempt)
               .whenComplete(
                   (ObserveTermResponse answer, Throwable failure) -> {
                     if (failure == null && answer.getMember().equals(id)) {

@@ -36,7 +36,8 @@ final class Node implements AutoCloseable {
   final Door door = new Door();
   final Member self;
   private final PeerChannels channels;
-  private final PeerServer server;
+  private final String bindHost;
+  private PeerServer server;
 
   /** Starts a founder, or a node that joins when there are no voters. */
   Node(Path directory, Member self, List<Member> voters, ReplicaPace pace) throws IOException {
@@ -75,6 +76,7 @@ final class Node implements AutoCloseable {
       UnaryOperator<PeerNetwork> between)
       throws IOException {
     this.self = self;
+    this.bindHost = bindHost;
     store = Store.open(directory.resolve("store"), StoreOptions.DEFAULT);
     channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, voters);
     AppliedListener listener =
@@ -111,15 +113,18 @@ final class Node implements AutoCloseable {
             door,
             new ReplicaObservers(List.of(listener), channels::update, fatal::add),
             pace);
+    server = peerPort();
+  }
+
+  private PeerServer peerPort() throws IOException {
     int port = Integer.parseInt(self.peerAddress().substring("127.0.0.1:".length()));
-    server =
-        PeerServer.start(
-            new InetSocketAddress(bindHost, port),
-            PeerTrust.NONE,
-            CLUSTER,
-            self,
-            List.of(replica.peerService()),
-            List.of());
+    return PeerServer.start(
+        new InetSocketAddress(bindHost, port),
+        PeerTrust.NONE,
+        CLUSTER,
+        self,
+        List.of(replica.peerService()),
+        List.of());
   }
 
   /** Ratis's side of the replica. */
@@ -130,6 +135,10 @@ final class Node implements AutoCloseable {
   /** Others reach its Raft port alone from here on. */
   void closePeerPort() {
     server.close();
+  }
+
+  void reopenPeerPort() throws IOException {
+    server = peerPort();
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.trivet.replicate;
 import static dev.trivet.replicate.Cluster.command;
 import static dev.trivet.replicate.Cluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.peer.Member;
 import dev.trivet.proto.peer.PeersGrpc;
@@ -34,6 +35,22 @@ final class ReadBarriersTest {
 
       assertThat(barrier).isGreaterThanOrEqualTo(written);
       assertThat(first.get()).isNotNull();
+    }
+  }
+
+  @Test
+  void aVoterThatRefusedConnectionsCountsForTheFirstReadAfterItIsBack() throws Exception {
+    try (Cluster cluster = Cluster.of(2, folder, Cluster.PACE)) {
+      Node leader = cluster.leader();
+      Node voter = cluster.nodes.stream().filter(node -> node != leader).findAny().orElseThrow();
+      long written = get(leader.replica.propose(command(1))).index();
+      voter.closePeerPort();
+      assertThatThrownBy(() -> get(leader.replica.readBarrier()))
+          .hasMessageContaining("does not reach a majority");
+
+      voter.reopenPeerPort();
+
+      assertThat(get(leader.replica.readBarrier())).isGreaterThanOrEqualTo(written);
     }
   }
 }

@@ -359,12 +359,12 @@ public final class SimulatedReplica implements CommandLog {
     }
 
     @Override
-    public CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Duration patience) {
+    public CompletableFuture<ObserveTermResponse> observeTerm(RaftPeer voter, Attempt attempt) {
       Member member = members.get(voter.getId());
       if (member == null) {
         throw new IllegalStateException("unknown voter " + voter);
       }
-      return raft.observeTerm(member, patience)
+      return raft.observeTerm(member, attempt.patience())
           .thenApply(
               term ->
                   ObserveTermResponse.newBuilder()
