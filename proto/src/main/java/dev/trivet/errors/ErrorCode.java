@@ -204,6 +204,31 @@ public enum ErrorCode {
       Errno.EAGAIN,
       4,
       "start the members that are down, or change one of them first"),
+  COPIES_MISSING(
+      Status.Code.FAILED_PRECONDITION,
+      "the change would leave stored data short of copies",
+      "OperationAborted",
+      409,
+      Errno.EBUSY,
+      1,
+      "start the members that are down and wait until 'trivet cluster status' shows no missing"
+          + " extents; --force accepts the loss"),
+  UPGRADE_NOT_FINALIZED(
+      Status.Code.FAILED_PRECONDITION,
+      "the cluster's feature level is too low for this request",
+      "NotImplemented",
+      501,
+      Errno.EINVAL,
+      1,
+      "upgrade every node, then run 'trivet cluster finalize-upgrade'"),
+  MEMBER_TOO_OLD(
+      Status.Code.FAILED_PRECONDITION,
+      "a node does not support the feature level",
+      "OperationAborted",
+      409,
+      Errno.EINVAL,
+      1,
+      "upgrade that node, then retry"),
   TOO_FEW_STARTED(
       Status.Code.FAILED_PRECONDITION,
       "etcdserver: re-configuration failed due to not enough started members",
@@ -381,7 +406,7 @@ public enum ErrorCode {
       403,
       Errno.EACCES,
       6,
-      "ask somebody with the role root for a role that may"),
+      "ask a user with the root role to grant you this permission"),
   ROLE_NOT_GRANTED(
       Status.Code.FAILED_PRECONDITION,
       "etcdserver: role is not granted to the user",

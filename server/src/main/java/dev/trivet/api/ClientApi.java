@@ -1,8 +1,12 @@
 package dev.trivet.api;
 
 import dev.trivet.api.admin.AdminService;
+import dev.trivet.api.admin.MemberReports;
+import dev.trivet.api.admin.NodeReplies;
+import dev.trivet.api.admin.SettingsService;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.Guard;
+import dev.trivet.api.auth.StorageAccessService;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.blobs.BlobsService;
 import dev.trivet.api.edge.FailureTexts;
@@ -54,6 +58,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -88,11 +93,13 @@ public final class ClientApi implements AutoCloseable {
       Store store,
       Supplier<AccessRules> access,
       BooleanSupplier isFull,
+      IntSupplier featureLevel,
       EventSource events,
       WatchHub hub,
       Lessor lessor,
       ExtentStorage extents,
       PeerNetwork peers,
+      NodeReplies report,
       String clusterId,
       Member self,
       Schemes schemes,
@@ -164,6 +171,7 @@ public final class ClientApi implements AutoCloseable {
                 new SecureRandom()),
             floors.quotaBytes(),
             guard);
+    MemberReports reports = new MemberReports(floors.peers(), floors.self(), floors.report());
     List<BindableService> services =
         List.of(
             keys,
@@ -174,9 +182,17 @@ public final class ClientApi implements AutoCloseable {
             cluster,
             maintenance,
             auth,
-            new BlobsService(log, floors.store(), floors.extents(), floors.clock()),
-            new VolumesService(log, floors.store(), floors.extents(), new SecureRandom()),
-            admin(floors, log, guard),
+            new BlobsService(log, floors.store(), floors.extents(), floors.clock(), guard),
+            new VolumesService(
+                log,
+                floors.store(),
+                floors.extents(),
+                new SecureRandom(),
+                guard,
+                floors.featureLevel()),
+            admin(floors, log, reports, guard),
+            new SettingsService(patient, floors.membership(), floors.store(), reports),
+            new StorageAccessService(patient, floors.store(), guard),
             new HealthStatusManager().getHealthService());
     Map<String, HttpHandler> handlers = new HashMap<>();
     handlers.putAll(JsonGateway.handlers());
@@ -186,7 +202,7 @@ public final class ClientApi implements AutoCloseable {
             floors.store(),
             new Metrics(floors.log(), floors.store(), floors.hub(), floors.extents()),
             MaintenanceService.ETCD_VERSION,
-            version()));
+            NodeReplies.version()));
     List<ServerInterceptor> interceptors =
         List.of(
             new LeaderNaming(leader),
@@ -203,21 +219,17 @@ public final class ClientApi implements AutoCloseable {
         authentication);
   }
 
-  private static AdminService admin(Floors floors, CommandLog log, Guard guard) {
+  private static AdminService admin(
+      Floors floors, CommandLog log, MemberReports reports, Guard guard) {
     return new AdminService(
         log,
         floors.membership(),
         floors.store(),
         floors.extents(),
-        floors.peers(),
-        new AdminService.About(floors.clusterId(), floors.self(), version(), floors.wallClock()),
+        reports,
+        new AdminService.About(
+            floors.clusterId(), floors.self(), NodeReplies.version(), floors.wallClock()),
         guard);
-  }
-
-  /** From the jar's manifest; classes that lie in a folder have none. */
-  private static String version() {
-    String version = ClientApi.class.getPackage().getImplementationVersion();
-    return version == null ? "unpackaged" : version;
   }
 
   /** For the port. */

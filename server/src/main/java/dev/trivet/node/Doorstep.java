@@ -21,7 +21,8 @@ final class Doorstep {
   /** Blocks until the node belongs to a cluster; both ports are free again then. */
   static Identity wait(NodeOptions options, Founding founding)
       throws IOException, InterruptedException {
-    FoundingReplies replies = new FoundingReplies(founding::identity, List::of, List::of, _ -> {});
+    FoundingReplies replies =
+        new FoundingReplies(founding::identity, List::of, List::of, _ -> {}, () -> 0);
     ClientPort port =
         new ClientPort(
             options.bind(options.addresses().client()),

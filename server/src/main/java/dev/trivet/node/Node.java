@@ -134,7 +134,8 @@ public final class Node implements AutoCloseable {
                     ELECTION_MIN,
                     ELECTION_MAX,
                     options.bindHost(),
-                    options.trust()),
+                    options.trust(),
+                    identity.initialFeatureLevel()),
                 state,
                 channels,
                 door,
@@ -148,7 +149,18 @@ public final class Node implements AutoCloseable {
             InstantSource.system(),
             new SecureRandom());
     FoundingReplies strangers =
-        new FoundingReplies(() -> identity, replica::members, replica::admitting, door::introduced);
+        new FoundingReplies(
+            () -> identity,
+            replica::members,
+            replica::admitting,
+            door::introduced,
+            replica::featureLevel);
+    NodeReplies report = new NodeReplies(replica, extents, options.isPeerPortOpen());
+    if (options.isPeerPortOpen()) {
+      LOG.warn(
+          "the peer ports listen beyond loopback without authentication: anyone who reaches them"
+              + " has full access. Set --secret, or --peer-cert, --peer-key and --peer-ca");
+    }
     closing.add(
         PeerServer.start(
             options.bind(options.addresses().peer()),
@@ -159,7 +171,7 @@ public final class Node implements AutoCloseable {
                 replica.peerService(),
                 lessor.peerService(),
                 new ExtentService(localExtents),
-                new NodeReplies(replica, extents)),
+                report),
             List.of(strangers)));
     LeaderDuties duties =
         closing.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));
@@ -198,11 +210,13 @@ public final class Node implements AutoCloseable {
                     store,
                     state::access,
                     state::isFull,
+                    replica::featureLevel,
                     events,
                     hub,
                     lessor,
                     extents,
                     channels,
+                    report,
                     identity.clusterId(),
                     identity.self(),
                     options.tls().schemes(),

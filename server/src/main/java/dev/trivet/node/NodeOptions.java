@@ -95,6 +95,18 @@ public record NodeOptions(
     return new PeerTrust(secret, tls.peer());
   }
 
+  /** Whether other hosts can reach a port for nodes that requires no secret or certificate. */
+  boolean isPeerPortOpen() {
+    return secret.isNone()
+        && tls.peer() == null
+        && !(isLoopback(addresses.peer()) && isLoopback(addresses.raft()));
+  }
+
+  private boolean isLoopback(String address) {
+    InetSocketAddress bound = bind(address);
+    return !bound.isUnresolved() && bound.getAddress().isLoopbackAddress();
+  }
+
   /** Where to bind a port that others reach at {@code address}, host:port. */
   InetSocketAddress bind(String address) {
     int colon = address.lastIndexOf(':');

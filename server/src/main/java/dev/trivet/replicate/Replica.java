@@ -61,6 +61,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   private final PeerCalls calls;
   private final ReadBarriers barriers;
   private final SteadyClock clock = new SteadyClock();
+  private final CommandGate gate;
   private final GroupCommit groupCommit;
   private final Appenders appenders;
   private final ForwardedMembership membership;
@@ -95,6 +96,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     this.barriers =
         new ReadBarriers(new Electorate.OfRatis(division, calls), NetworkLoops::afterwards);
     this.appenders = behind.appenders;
+    this.gate = behind.gate;
     this.groupCommit =
         new GroupCommit(
             this::append,
@@ -119,7 +121,11 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
 
   /** What stands behind Raft: the state machine, and who follows it. */
   private record Behind(
-      ReplicatedState replicated, AppliedIndex applied, HashHistory hashes, Appenders appenders) {}
+      ReplicatedState replicated,
+      AppliedIndex applied,
+      HashHistory hashes,
+      Appenders appenders,
+      CommandGate gate) {}
 
   /**
    * Starts the replica on what its folder holds.
@@ -209,7 +215,12 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
             config,
             server,
             division,
-            new Behind(replicated, applied, hashes, appenders),
+            new Behind(
+                replicated,
+                applied,
+                hashes,
+                appenders,
+                new CommandGate(state::featureLevel, config.initialFeatureLevel())),
             peers,
             door,
             pace.watchEvery());
@@ -237,9 +248,19 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
 
   @Override
   public CompletableFuture<Committed> propose(Command command) {
+    return gate.admit(command, this::readBarrier, this::route);
+  }
+
+  /** The cluster's feature level, as far as this node knows. */
+  public int featureLevel() {
+    return gate.level();
+  }
+
+  private CompletableFuture<Committed> route(Command command) {
     Member leader = leader();
     if (division.getInfo().isLeader()) {
-      return groupCommit.propose(List.of(command)).getFirst();
+      gate.raiseToInitialLevel(this::enqueue);
+      return enqueue(command);
     }
     if (leader == null) {
       return CompletableFuture.failedFuture(ErrorCode.NO_LEADER.exception());
@@ -360,10 +381,17 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   /** Commands that came from another node, which takes this one for the leader. */
   List<CompletableFuture<Committed>> proposeHere(List<Command> commands) {
     if (division.getInfo().isLeader()) {
-      return groupCommit.propose(commands);
+      gate.raiseToInitialLevel(this::enqueue);
+      return commands.stream()
+          .map(each -> gate.admit(each, this::readBarrier, this::enqueue))
+          .toList();
     }
     return Collections.nCopies(
         commands.size(), CompletableFuture.failedFuture(ErrorCode.NOT_LEADER.exception()));
+  }
+
+  private CompletableFuture<Committed> enqueue(Command command) {
+    return groupCommit.propose(List.of(command)).getFirst();
   }
 
   CompletableFuture<Void> changeMembersHere(ChangeMembersRequest change) {

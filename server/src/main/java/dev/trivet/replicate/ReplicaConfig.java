@@ -19,6 +19,7 @@ import java.util.List;
  * @param electionMax and at most so long
  * @param bindHost where Raft's port is bound; empty: where others reach it
  * @param trust what nodes ask of each other
+ * @param initialFeatureLevel the level with which the cluster was bootstrapped; 0 if not known
  */
 public record ReplicaConfig(
     Path dataDirectory,
@@ -28,7 +29,22 @@ public record ReplicaConfig(
     Duration electionMin,
     Duration electionMax,
     String bindHost,
-    PeerTrust trust) {
+    PeerTrust trust,
+    int initialFeatureLevel) {
+
+  /** Without an initial feature level. */
+  public ReplicaConfig(
+      Path dataDirectory,
+      Member self,
+      String clusterId,
+      List<Member> voters,
+      Duration electionMin,
+      Duration electionMax,
+      String bindHost,
+      PeerTrust trust) {
+    this(dataDirectory, self, clusterId, voters, electionMin, electionMax, bindHost, trust, 0);
+  }
+
   /** Raft's port is bound where others reach it. */
   public ReplicaConfig(
       Path dataDirectory,

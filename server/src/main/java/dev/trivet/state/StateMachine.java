@@ -7,6 +7,8 @@ import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.AuthCommands;
 import dev.trivet.state.auth.Permissions;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -16,9 +18,6 @@ import dev.trivet.state.members.Places;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.requests.RequestAnswers;
 import dev.trivet.state.snapshots.RestoreCommands;
-import dev.trivet.state.volumes.Mutations;
-import dev.trivet.state.volumes.SessionCommands;
-import dev.trivet.state.volumes.VolumeCommands;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -55,11 +54,26 @@ public final class StateMachine {
   /** Set by the apply thread. */
   private volatile boolean isFull;
 
+  /** Set by the apply thread once an entry is committed to the store. */
+  private volatile int featureLevel;
+
   public StateMachine(Store store, ExtentPresence presence) {
     this.store = store;
     this.presence = presence;
     this.access = committedRules(store);
     this.isFull = hasSpaceAlarm(store);
+    this.featureLevel = committedLevel(store);
+  }
+
+  private static int committedLevel(Store store) {
+    try (ReadView view = store.view()) {
+      return FeatureLevel.in(view);
+    }
+  }
+
+  /** The cluster's feature level as far as this node has applied. Thread-safe. */
+  public int featureLevel() {
+    return featureLevel;
   }
 
   private static boolean hasSpaceAlarm(Store store) {
@@ -103,6 +117,7 @@ public final class StateMachine {
     replacement.run();
     access = committedRules(store);
     isFull = hasSpaceAlarm(store);
+    featureLevel = committedLevel(store);
   }
 
   public Store store() {
@@ -143,11 +158,17 @@ public final class StateMachine {
     for (Change change : context.changes()) {
       noteMissing(batch, change);
     }
+    int level = FeatureLevel.in(batch);
     store.commit(batch, position);
+    featureLevel = level;
     return new Applied(position, outcomes, context.changes());
   }
 
   private Outcome apply(EntryContext context, Command command) {
+    int required = FeatureLevel.requiredBy(command);
+    if (required > 0 && required > FeatureLevel.in(context.rows())) {
+      return EntryContext.refuse(ErrorCode.UPGRADE_NOT_FINALIZED);
+    }
     ErrorCode refusal = Permissions.refuse(access, context.rows(), command);
     if (refusal == null) {
       refusal = SpaceAlarms.refusal(context, command);
@@ -175,17 +196,24 @@ public final class StateMachine {
       case KEEP_PLACE -> Places.keep(context, command.getKeepPlace());
       case GIVE_UP_PLACE -> Places.giveUp(context, command.getGiveUpPlace());
       case SPACE_ALARM -> SpaceAlarms.set(context, command.getSpaceAlarm());
-      case CREATE_BUCKET -> ObjectCommands.createBucket(context, command.getCreateBucket());
-      case DELETE_BUCKET -> ObjectCommands.deleteBucket(context, command.getDeleteBucket());
-      case COMMIT_MANIFEST -> ObjectCommands.commitManifest(context, command.getCommitManifest());
-      case DELETE_OBJECT -> ObjectCommands.deleteObject(context, command.getDeleteObject());
+      case RAISE_FEATURE_LEVEL -> FeatureLevel.raise(context, command.getRaiseFeatureLevel());
+      case CHANGE_SETTINGS -> Settings.change(context, command.getChangeSettings());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());
-      case CREATE_VOLUME -> VolumeCommands.createVolume(context, command.getCreateVolume());
-      case DELETE_VOLUME -> VolumeCommands.deleteVolume(context, command.getDeleteVolume());
-      case OPEN_SESSION -> SessionCommands.openSession(context, command.getOpenSession());
-      case RENEW_SESSION -> SessionCommands.renewSession(context, command.getRenewSession());
-      case CLOSE_SESSION -> SessionCommands.closeSession(context, command.getCloseSession());
-      case MUTATE_VOLUME -> Mutations.mutate(context, command.getMutateVolume());
+      case CREATE_BUCKET,
+          DELETE_BUCKET,
+          COMMIT_MANIFEST,
+          DELETE_OBJECT,
+          SET_BUCKET_OWNER,
+          CREATE_VOLUME,
+          DELETE_VOLUME,
+          UPDATE_VOLUME,
+          UNDELETE_VOLUME,
+          PURGE_TRASH,
+          OPEN_SESSION,
+          RENEW_SESSION,
+          CLOSE_SESSION,
+          MUTATE_VOLUME ->
+          StorageCommands.apply(context, access, command);
       case AUTH_ENABLE,
           AUTH_DISABLE,
           ISSUE_TOKEN,
@@ -198,7 +226,9 @@ public final class StateMachine {
           ADD_ROLE,
           DELETE_ROLE,
           GRANT_PERMISSION,
-          REVOKE_PERMISSION ->
+          REVOKE_PERMISSION,
+          GRANT_STORAGE,
+          REVOKE_STORAGE ->
           AuthCommands.apply(context, command);
       case KIND_NOT_SET ->
           throw new IllegalStateException(

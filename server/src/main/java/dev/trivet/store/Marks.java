@@ -13,14 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Marks {
   private static final byte[] APPLIED_KEY = "applied".getBytes(UTF_8);
-  private static final byte[] FORMAT_KEY = "format".getBytes(UTF_8);
 
   /** There while an entry is written in parts. */
   private static final byte[] PARTS_KEY = "parts".getBytes(UTF_8);
 
   private static final byte[] PRESENT = {1};
-
-  private static final byte FORMAT_VERSION = 3;
 
   /** All versions lay by key. They stay where they are, and who reads them knows. */
   private static final byte FORMAT_BY_KEY = 2;
@@ -69,16 +66,16 @@ final class Marks {
    * @throws dev.trivet.errors.TrivetException DATA_TOO_NEW or DATA_TOO_OLD
    */
   static void settleFormat(OpenTables open, Path directory) {
-    byte @Nullable [] format = open.newest().get(Table.LOCAL, FORMAT_KEY);
+    byte @Nullable [] format = open.newest().get(Table.LOCAL, StoreFormat.KEY);
     if (format == null || format[0] == FORMAT_BY_KEY) {
       writeFormat(open, null);
     } else if (format[0] == FORMAT_WITH_PAST) {
       takePastOutOfHash(open);
-    } else if (format[0] != FORMAT_VERSION) {
+    } else if (format[0] < StoreFormat.BASE || format[0] > StoreFormat.NEWEST) {
       String text =
-          "the store in %s has format %d, this version reads %d"
-              .formatted(directory, format[0], FORMAT_VERSION);
-      throw (format[0] > FORMAT_VERSION ? ErrorCode.DATA_TOO_NEW : ErrorCode.DATA_TOO_OLD)
+          "the store in %s has format %d, this version reads formats up to %d"
+              .formatted(directory, format[0], StoreFormat.NEWEST);
+      throw (format[0] > StoreFormat.NEWEST ? ErrorCode.DATA_TOO_NEW : ErrorCode.DATA_TOO_OLD)
           .exception(text);
     }
   }
@@ -108,7 +105,7 @@ final class Marks {
       if (applied != null) {
         writes.put(Table.LOCAL, APPLIED_KEY, applied);
       }
-      writes.put(Table.LOCAL, FORMAT_KEY, new byte[] {FORMAT_VERSION});
+      writes.put(Table.LOCAL, StoreFormat.KEY, new byte[] {StoreFormat.BASE});
       writes.commit();
     }
   }

@@ -2,6 +2,8 @@ package dev.trivet.api;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.admin.NodeReplies;
+import dev.trivet.api.auth.Authentication;
+import dev.trivet.api.auth.Guard;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.RequestLimits;
 import dev.trivet.api.etcd.Schemes;
@@ -20,6 +22,7 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.replicate.Replica;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.state.StateMachine;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.watch.StoreEvents;
@@ -46,6 +49,9 @@ public final class ApiNode implements AutoCloseable {
   public final Member self;
   public final Replica replica;
   public final Store store;
+  public final StateMachine state;
+  public final Guard guard;
+  private final Authentication users;
   public final ManagedChannel channel;
   public final ExtentStorage extents;
   public final WatchHub hub;
@@ -66,28 +72,33 @@ public final class ApiNode implements AutoCloseable {
         new QuorumExtents(
             local, store, channels, () -> true, InstantSource.system(), new SecureRandom());
     StoreEvents events = new StoreEvents(store);
-    StateMachine state = new StateMachine(store, local);
+    state = new StateMachine(store, local);
     hub = new WatchHub(events);
     lessor = new Lessor(store, channels);
     replica =
         Replica.start(
             new ReplicaConfig(
-                directory, self, CLUSTER, voters, Duration.ofMillis(900), Duration.ofMillis(1500)),
+                directory,
+                self,
+                CLUSTER,
+                voters,
+                Duration.ofMillis(900),
+                Duration.ofMillis(1500),
+                "",
+                PeerTrust.NONE,
+                FeatureLevel.HIGHEST),
             state,
             List.of(hub, lessor),
             channels,
             fatal::add);
+    NodeReplies report = new NodeReplies(replica, extents, false);
     peerServer =
         PeerServer.start(
             address(self.peerAddress()),
             PeerTrust.NONE,
             CLUSTER,
             self,
-            List.of(
-                replica.peerService(),
-                lessor.peerService(),
-                new ExtentService(local),
-                new NodeReplies(replica, extents)),
+            List.of(replica.peerService(), lessor.peerService(), new ExtentService(local), report),
             List.of());
     hub.start(
         failure -> {
@@ -102,11 +113,13 @@ public final class ApiNode implements AutoCloseable {
                 store,
                 state::access,
                 state::isFull,
+                replica::featureLevel,
                 events,
                 hub,
                 lessor,
                 extents,
                 channels,
+                report,
                 CLUSTER,
                 self,
                 Schemes.CLEAR,
@@ -116,6 +129,10 @@ public final class ApiNode implements AutoCloseable {
                 replica.clock(),
                 InstantSource.system()),
             WATCH_IDLE);
+    users =
+        new Authentication(
+            tokens, state::access, replica, store, replica.clock(), InstantSource.system());
+    guard = users.guard();
     port = new ClientPort(address(self.clientAddress()), api.served());
     port.start();
     channel =
@@ -152,6 +169,7 @@ public final class ApiNode implements AutoCloseable {
     channel.shutdownNow();
     port.close();
     api.close();
+    users.close();
     hub.close();
     lessor.close();
     peerServer.close();

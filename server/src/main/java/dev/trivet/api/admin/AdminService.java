@@ -1,14 +1,11 @@
 package dev.trivet.api.admin;
 
-import com.google.common.util.concurrent.Futures;
-import com.google.common.util.concurrent.ListenableFuture;
 import dev.trivet.api.auth.Guard;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.api.AddMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.ClusterStatusRequest;
@@ -22,12 +19,11 @@ import dev.trivet.proto.api.RestoreResponse;
 import dev.trivet.proto.api.TransferLeaderRequest;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
-import dev.trivet.proto.peer.NodesGrpc;
-import dev.trivet.proto.peer.ObserveNodeRequest;
 import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.members.Places;
 import dev.trivet.store.ReadView;
@@ -36,15 +32,9 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Trivet's service Admin.
@@ -52,8 +42,6 @@ import org.slf4j.LoggerFactory;
  * <p>What it says of other nodes it has asked them for, all at once, each with a second to answer.
  */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-  private static final Logger LOG = LoggerFactory.getLogger(AdminService.class);
-  private static final long OBSERVE_SECONDS = 1;
 
   /** A change is committed by the old and by the new majority. */
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
@@ -62,7 +50,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Membership membership;
   private final Store store;
   private final ExtentStorage extents;
-  private final PeerNetwork peers;
+  private final MemberReports reports;
   private final About about;
   private final Guard guard;
 
@@ -78,7 +66,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Membership membership,
       Store store,
       ExtentStorage extents,
-      PeerNetwork peers,
+      MemberReports reports,
       About about,
       Guard guard) {
     this.guard = guard;
@@ -86,7 +74,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.membership = membership;
     this.store = store;
     this.extents = extents;
-    this.peers = peers;
+    this.reports = reports;
     this.about = about;
   }
 
@@ -112,6 +100,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setMissingExtents(extents.missingCount())
         .setClockMillis(about.clock().millis())
         .setVersion(about.version())
+        .setFeatureLevel(featureLevel())
         .addAllMembers(members)
         .build();
   }
@@ -176,7 +165,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   private List<MemberStatus> members() {
     List<Member> members = membership.members();
-    Map<Long, ObserveNodeResponse> answers = observe(members);
+    Map<Long, ObserveNodeResponse> answers = reports.of(members);
     Member leader = log.leadership().leader();
     List<MemberStatus> all = new ArrayList<>();
     for (Member member : members) {
@@ -187,7 +176,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         status
             .setIsReachable(true)
             .setAppliedIndex(answer.getAppliedIndex())
-            .setMissingExtents(answer.getMissingExtents());
+            .setMissingExtents(answer.getMissingExtents())
+            .setVersion(answer.getVersion())
+            .setMaxFeatureLevel(answer.getMaxFeatureLevel())
+            .setIsPeerPortOpen(answer.getIsPeerPortOpen());
       }
       all.add(status.build());
     }
@@ -217,47 +209,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setRaftAddress(member.raftAddress());
   }
 
-  /** By member id; those that do not answer in time are left out. */
-  private Map<Long, ObserveNodeResponse> observe(List<Member> members) {
-    Map<Long, ListenableFuture<ObserveNodeResponse>> asked = new HashMap<>();
-    for (Member member : members) {
-      if (member.id() == about.self().id()) {
-        asked.put(
-            member.id(),
-            Futures.immediateFuture(
-                ObserveNodeResponse.newBuilder()
-                    .setAppliedIndex(Math.max(0, log.appliedIndex()))
-                    .setMissingExtents(extents.missingCount())
-                    .build()));
-      } else {
-        asked.put(
-            member.id(),
-            NodesGrpc.newFutureStub(peers.channel(member))
-                .withDeadlineAfter(OBSERVE_SECONDS, TimeUnit.SECONDS)
-                .observe(ObserveNodeRequest.getDefaultInstance()));
-      }
-    }
-    Map<Long, ObserveNodeResponse> answers = new HashMap<>();
-    asked.forEach(
-        (id, answer) -> {
-          ObserveNodeResponse value = valueOf(answer);
-          if (value != null) {
-            answers.put(id, value);
-          }
-        });
-    return answers;
-  }
-
-  private static @Nullable ObserveNodeResponse valueOf(
-      ListenableFuture<ObserveNodeResponse> asked) {
-    try {
-      return asked.get();
-    } catch (ExecutionException e) {
-      LOG.debug("a member did not answer", e);
-      return null;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return null;
+  private int featureLevel() {
+    try (ReadView view = store.view()) {
+      return FeatureLevel.in(view);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.trivet.proto.peer.NodesGrpc;
 import dev.trivet.proto.peer.ObserveNodeRequest;
 import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.stub.StreamObserver;
 
 /** Tells the other nodes how this one is; belongs on the peer port, behind the handshake. */
@@ -13,19 +14,35 @@ public final class NodeReplies extends NodesGrpc.NodesImplBase {
   private final CommandLog log;
   private final ExtentStorage extents;
 
-  public NodeReplies(CommandLog log, ExtentStorage extents) {
+  private final boolean isPeerPortOpen;
+
+  /**
+   * @param isPeerPortOpen whether other hosts can use the peer ports without authentication
+   */
+  public NodeReplies(CommandLog log, ExtentStorage extents, boolean isPeerPortOpen) {
     this.log = log;
     this.extents = extents;
+    this.isPeerPortOpen = isPeerPortOpen;
+  }
+
+  /** This build's version, from the jar's manifest; classes in a directory have none. */
+  public static String version() {
+    String version = NodeReplies.class.getPackage().getImplementationVersion();
+    return version == null ? "unpackaged" : version;
   }
 
   @Override
   public void observe(ObserveNodeRequest request, StreamObserver<ObserveNodeResponse> observer) {
-    Calls.answer(
-        observer,
-        () ->
-            ObserveNodeResponse.newBuilder()
-                .setAppliedIndex(Math.max(0, log.appliedIndex()))
-                .setMissingExtents(extents.missingCount())
-                .build());
+    Calls.answer(observer, this::report);
+  }
+
+  ObserveNodeResponse report() {
+    return ObserveNodeResponse.newBuilder()
+        .setAppliedIndex(Math.max(0, log.appliedIndex()))
+        .setMissingExtents(extents.missingCount())
+        .setVersion(version())
+        .setMaxFeatureLevel(FeatureLevel.HIGHEST)
+        .setIsPeerPortOpen(isPeerPortOpen)
+        .build();
   }
 }

@@ -6,6 +6,7 @@ import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.Permissions;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
@@ -137,5 +138,17 @@ public final class Caller {
     require(
         rows,
         (rules, asker) -> rules.hasRole(asker.getUser(), role) ? null : rules.refuseRoot(asker));
+  }
+
+  /** The caller's access to the volumes and buckets in these rows. Requires a valid user. */
+  public StorageAccess storage(Rows rows) {
+    AccessRules rules = guard.rules();
+    Asker asker =
+        rules.isEnabled() ? guard.requireAsker(proof, rows, rules) : Asker.getDefaultInstance();
+    ErrorCode refusal = rules.refuseUser(asker);
+    if (refusal != null) {
+      throw refusal.exception();
+    }
+    return new StorageAccess(rules, rows, asker);
   }
 }

@@ -41,9 +41,12 @@ enum Need {
           // They do all by calls of KV and Lease, in the caller's name.
           Map.entry("v3lockpb.Lock", JUDGED),
           Map.entry("v3electionpb.Election", JUDGED),
+          // The state and the services also check the caller's access to the bucket or volume.
           Map.entry("trivet.v1.Blobs", USER),
           Map.entry("trivet.v1.Volumes", USER),
           Map.entry("trivet.v1.Admin/Status", USER),
+          Map.entry("trivet.v1.Settings/GetSettings", USER),
+          Map.entry("trivet.v1.StorageAccess/GetRole", JUDGED),
           // Root's but for its end, which may come twice and turns authentication on.
           Map.entry("trivet.v1.Admin/Restore", JUDGED),
           Map.entry("grpc.health.v1.Health", NOTHING));

@@ -2,6 +2,7 @@ package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.Statuses;
@@ -47,6 +48,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
   private final Store store;
   private final ExtentStorage extents;
   private final InstantSource clock;
+  private final Caller caller;
   private final MessageDigest digest = sha256();
   private final List<Extent> finished = new ArrayList<>();
   private ByteString kept = ByteString.EMPTY;
@@ -66,7 +68,9 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
   /** Log time of the oldest extent's beginning; 0 before the first. */
   private long beganMillis;
 
-  BlobUpload(CommandLog log, Store store, ExtentStorage extents, InstantSource clock) {
+  BlobUpload(
+      CommandLog log, Store store, ExtentStorage extents, InstantSource clock, Caller caller) {
+    this.caller = caller;
     this.log = log;
     this.store = store;
     this.extents = extents;
@@ -123,7 +127,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
     requireForm(first);
     Calls.awaitBarrier(log.readBarrier());
     try (ReadView view = store.view()) {
-      BlobsService.requireBucket(view, first.getBucket());
+      caller.storage(view).requireWrite(BlobsService.requireBucket(view, first.getBucket()));
       Precondition wanted = first.getPrecondition();
       Manifest old = ObjectQueries.head(view, first.getBucket(), first.getKey());
       boolean isInTheWay = wanted.getMustBeAbsent() && old != null;

@@ -1,5 +1,7 @@
 package dev.trivet.api.blobs;
 
+import dev.trivet.api.auth.Caller;
+import dev.trivet.api.auth.Guard;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
@@ -24,19 +26,24 @@ import dev.trivet.proto.api.ListBucketsResponse;
 import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.api.PutBlobRequest;
 import dev.trivet.proto.api.PutBlobResponse;
+import dev.trivet.proto.api.SetBucketOwnerResponse;
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateBucket;
 import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.DeleteObject;
+import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Trivet's service Blobs. Every read is linearizable. */
@@ -53,8 +60,11 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
   private final Store store;
   private final ExtentStorage extents;
   private final InstantSource clock;
+  private final Guard guard;
 
-  public BlobsService(CommandLog log, Store store, ExtentStorage extents, InstantSource clock) {
+  public BlobsService(
+      CommandLog log, Store store, ExtentStorage extents, InstantSource clock, Guard guard) {
+    this.guard = guard;
     this.log = log;
     this.store = store;
     this.extents = extents;
@@ -96,26 +106,44 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         observer,
         () -> {
           try (ReadView view = newest()) {
+            StorageAccess access = guard.caller().storage(view);
+            List<BucketRecord> found =
+                ObjectQueries.buckets(
+                    view, request.getStartAfter(), access::mayRead, MAX_BUCKETS + 1);
             return ListBucketsResponse.newBuilder()
-                .addAllBuckets(ObjectQueries.buckets(view, MAX_BUCKETS))
+                .addAllBuckets(found.subList(0, Math.min(found.size(), MAX_BUCKETS)))
+                .setMore(found.size() > MAX_BUCKETS)
                 .build();
           }
         });
   }
 
   @Override
+  public void setBucketOwner(
+      SetBucketOwner request, StreamObserver<SetBucketOwnerResponse> observer) {
+    Calls.answer(
+        observer,
+        propose(Command.newBuilder().setSetBucketOwner(request)),
+        committed -> {
+          var _ = Calls.accepted(committed);
+          return SetBucketOwnerResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
   public StreamObserver<PutBlobRequest> putBlob(StreamObserver<PutBlobResponse> observer) {
-    return RequestStream.into(new BlobUpload(log, store, extents, clock), observer);
+    return RequestStream.into(new BlobUpload(log, store, extents, clock, guard.caller()), observer);
   }
 
   @Override
   public void getBlob(GetBlobRequest request, StreamObserver<GetBlobResponse> observer) {
+    Caller caller = guard.caller();
     ReplyStream.begin(
         observer,
         replies -> {
           BlobDownload download;
           try (ReadView view = newest()) {
-            Manifest manifest = require(view, request.getBucket(), request.getKey());
+            Manifest manifest = require(caller, view, request.getBucket(), request.getKey());
             download = BlobDownload.of(view, manifest, request);
           }
           download.sendTo(replies, extents);
@@ -129,7 +157,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         () -> {
           try (ReadView view = newest()) {
             return HeadBlobResponse.newBuilder()
-                .setManifest(require(view, request.getBucket(), request.getKey()))
+                .setManifest(require(guard.caller(), view, request.getBucket(), request.getKey()))
                 .build();
           }
         });
@@ -157,7 +185,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         observer,
         () -> {
           try (ReadView view = newest()) {
-            requireBucket(view, request.getBucket());
+            guard.caller().storage(view).requireRead(requireBucket(view, request.getBucket()));
             return page(view, request);
           }
         });
@@ -197,18 +225,20 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
     return store.view();
   }
 
-  private static Manifest require(Rows rows, String bucket, String key) {
+  private static Manifest require(Caller caller, Rows rows, String bucket, String key) {
+    caller.storage(rows).requireRead(requireBucket(rows, bucket));
     Manifest manifest = ObjectQueries.head(rows, bucket, key);
     if (manifest == null) {
-      requireBucket(rows, bucket);
       throw ErrorCode.OBJECT_NOT_FOUND.exception("no object '" + bucket + "/" + key + "'");
     }
     return manifest;
   }
 
-  static void requireBucket(Rows rows, String bucket) {
-    if (ObjectQueries.bucket(rows, bucket) == null) {
-      throw ErrorCode.BUCKET_NOT_FOUND.exception("no bucket '" + bucket + "'");
+  static BucketRecord requireBucket(Rows rows, String name) {
+    BucketRecord bucket = ObjectQueries.bucket(rows, name);
+    if (bucket == null) {
+      throw ErrorCode.BUCKET_NOT_FOUND.exception("no bucket '" + name + "'");
     }
+    return bucket;
   }
 }

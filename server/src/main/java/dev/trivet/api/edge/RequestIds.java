@@ -60,7 +60,9 @@ public final class RequestIds implements ServerInterceptor {
               BlobsGrpc.getDeleteBucketMethod(),
               BlobsGrpc.getDeleteBlobMethod(),
               VolumesGrpc.getCreateVolumeMethod(),
-              VolumesGrpc.getDeleteVolumeMethod())
+              VolumesGrpc.getDeleteVolumeMethod(),
+              VolumesGrpc.getUndeleteVolumeMethod(),
+              VolumesGrpc.getPurgeTrashMethod())
           .map(MethodDescriptor::getFullMethodName)
           .collect(Collectors.toUnmodifiableSet());
 

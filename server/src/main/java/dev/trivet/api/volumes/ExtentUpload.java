@@ -1,6 +1,7 @@
 package dev.trivet.api.volumes;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.errors.ErrorCode;
@@ -27,12 +28,14 @@ final class ExtentUpload
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final Caller caller;
   private long sizeBytes;
 
   /** Null until the first message. */
   private ExtentStorage.@Nullable Upload upload;
 
-  ExtentUpload(CommandLog log, Store store, ExtentStorage extents) {
+  ExtentUpload(CommandLog log, Store store, ExtentStorage extents, Caller caller) {
+    this.caller = caller;
     this.log = log;
     this.store = store;
     this.extents = extents;
@@ -57,9 +60,9 @@ final class ExtentUpload
   private ExtentStorage.Upload begin(long sessionId) {
     if (!isLiveHere(sessionId)) {
       Calls.awaitBarrier(log.readBarrier());
-      try (ReadView view = store.view()) {
-        var _ = VolumeQueries.requireSession(view, sessionId);
-      }
+    }
+    try (ReadView view = store.view()) {
+      caller.storage(view).requireWrite(VolumeQueries.requireSession(view, sessionId));
     }
     ExtentStorage.Upload begun = extents.beginPrompt();
     upload = begun;

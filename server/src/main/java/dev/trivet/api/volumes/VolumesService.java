@@ -1,6 +1,8 @@
 package dev.trivet.api.volumes;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.auth.Caller;
+import dev.trivet.api.auth.Guard;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
@@ -39,15 +41,26 @@ import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.RenewSession;
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.TrashSummary;
+import dev.trivet.proto.log.UndeleteVolume;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.auth.StorageAccess;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -66,6 +79,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   private final Store store;
   private final ExtentStorage extents;
   private final RandomGenerator random;
+  private final Guard guard;
+  private final IntSupplier featureLevel;
 
   /**
    * The service over the floors below.
@@ -73,7 +88,14 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
    * @param random for the ids of sessions: not to be guessed, so that nobody mutates by mistake
    */
   public VolumesService(
-      CommandLog log, Store store, ExtentStorage extents, RandomGenerator random) {
+      CommandLog log,
+      Store store,
+      ExtentStorage extents,
+      RandomGenerator random,
+      Guard guard,
+      IntSupplier featureLevel) {
+    this.guard = guard;
+    this.featureLevel = featureLevel;
     this.log = log;
     this.store = store;
     this.extents = extents;
@@ -90,16 +112,53 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
                     .setName(request.getName())
                     .setQuotaBytes(request.getQuotaBytes())
                     .setIfAbsent(request.getIfAbsent())),
-        outcome -> VolumeResponse.newBuilder().setVolume(outcome.getVolume()).build());
+        VolumesService::volume);
+  }
+
+  @Override
+  public void updateVolume(UpdateVolume request, StreamObserver<VolumeResponse> observer) {
+    propose(observer, Command.newBuilder().setUpdateVolume(request), VolumesService::volume);
   }
 
   @Override
   public void deleteVolume(
       DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> observer) {
-    propose(
-        observer,
-        Command.newBuilder().setDeleteVolume(DeleteVolume.newBuilder().setName(request.getName())),
-        outcome -> DeleteVolumeResponse.getDefaultInstance());
+    Calls.answer(observer, () -> delete(request));
+  }
+
+  private DeleteVolumeResponse delete(DeleteVolumeRequest request) {
+    // Below feature level 1 there is no trash, and the field must not enter the log.
+    boolean purge = request.getPurge() && read(FeatureLevel::in) >= FeatureLevel.STORAGE_CONTROL;
+    Command.Builder command =
+        Command.newBuilder()
+            .setDeleteVolume(DeleteVolume.newBuilder().setName(request.getName()).setPurge(purge));
+    Outcome outcome =
+        Calls.accepted(Calls.await(log.propose(RequestIds.numbered(command).build())));
+    if (!outcome.hasVolume()) {
+      return DeleteVolumeResponse.getDefaultInstance();
+    }
+    // The removal is done, so no read barrier may fail it now; this node may not have applied it.
+    VolumeRecord trashed = outcome.getVolume();
+    List<VolumeRecord> trash;
+    try (ReadView view = store.view()) {
+      trash = new ArrayList<>(Trash.volumes(view));
+    }
+    trash.removeIf(volume -> volume.getId() == trashed.getId());
+    trash.add(trashed);
+    return DeleteVolumeResponse.newBuilder()
+        .setTrashed(trashed)
+        .setTrash(Trash.summary(trash))
+        .build();
+  }
+
+  @Override
+  public void undeleteVolume(UndeleteVolume request, StreamObserver<VolumeResponse> observer) {
+    propose(observer, Command.newBuilder().setUndeleteVolume(request), VolumesService::volume);
+  }
+
+  @Override
+  public void purgeTrash(PurgeTrash request, StreamObserver<TrashSummary> observer) {
+    propose(observer, Command.newBuilder().setPurgeTrash(request), Outcome::getPurged);
   }
 
   @Override
@@ -111,7 +170,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
           if (volume == null) {
             throw ErrorCode.VOLUME_NOT_FOUND.exception("no such volume: " + request.getName());
           }
-          return VolumeResponse.newBuilder().setVolume(volume).build();
+          guard.caller().storage(view).requireRead(volume);
+          return VolumeResponse.newBuilder().setVolume(withoutSessionId(volume)).build();
         });
   }
 
@@ -120,8 +180,27 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
       ListVolumesRequest request, StreamObserver<ListVolumesResponse> observer) {
     read(
         observer,
-        view ->
-            ListVolumesResponse.newBuilder().addAllVolumes(VolumeQueries.volumes(view)).build());
+        view -> {
+          StorageAccess access = guard.caller().storage(view);
+          ListVolumesResponse.Builder list =
+              ListVolumesResponse.newBuilder().setIsTrash(request.getTrash());
+          for (VolumeRecord volume :
+              request.getTrash() ? Trash.volumes(view) : VolumeQueries.volumes(view)) {
+            if (access.mayRead(volume)) {
+              list.addVolumes(withoutSessionId(volume));
+            }
+          }
+          return list.build();
+        });
+  }
+
+  private static VolumeResponse volume(Outcome outcome) {
+    return VolumeResponse.newBuilder().setVolume(withoutSessionId(outcome.getVolume())).build();
+  }
+
+  /** Clients learn whether a volume is mounted, but not the id with which it can be written. */
+  private static VolumeRecord withoutSessionId(VolumeRecord volume) {
+    return volume.getSessionId() == 0 ? volume : volume.toBuilder().setSessionId(1).build();
   }
 
   @Override
@@ -139,7 +218,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
                     .setHolder(request.getHolder())
                     .setTtlMillis(request.getTtlMillis())
                     .setSessionId(id)),
-        VolumesService::session);
+        this::session);
   }
 
   @Override
@@ -148,7 +227,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
         observer,
         Command.newBuilder()
             .setRenewSession(RenewSession.newBuilder().setSessionId(request.getSessionId())),
-        VolumesService::session);
+        this::session);
   }
 
   @Override
@@ -193,7 +272,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
     read(observer, view -> page(view, request));
   }
 
-  private static ReadDirectoryResponse page(Rows rows, ReadDirectoryRequest request) {
+  private ReadDirectoryResponse page(Rows rows, ReadDirectoryRequest request) {
     long volume = volumeOf(rows, request.getSessionId());
     int limit = request.getLimit() <= 0 ? MAX_ENTRIES : Math.min(request.getLimit(), MAX_ENTRIES);
     ReadDirectoryResponse.Builder page = ReadDirectoryResponse.newBuilder();
@@ -221,10 +300,14 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   @Override
   public void readFile(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {
+    Caller caller = guard.caller();
     ReplyStream.begin(
         observer,
         replies -> {
           Calls.await(log.readBarrier());
+          try (ReadView view = store.view()) {
+            var _ = volumeOf(caller, view, request.getSessionId());
+          }
           new FileDownload(store, extents, request, replies).send();
         });
   }
@@ -232,21 +315,11 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   @Override
   public StreamObserver<WriteExtentRequest> writeExtent(
       StreamObserver<WriteExtentResponse> observer) {
-    return RequestStream.into(new ExtentUpload(log, store, extents), observer);
+    return RequestStream.into(new ExtentUpload(log, store, extents, guard.caller()), observer);
   }
 
   @Override
   public void mutate(MutateRequest request, StreamObserver<MutateResponse> observer) {
-    try {
-      KnownFields.require(request);
-    } catch (RuntimeException refusal) {
-      Calls.answer(
-          observer,
-          () -> {
-            throw refusal;
-          });
-      return;
-    }
     propose(
         observer,
         Command.newBuilder()
@@ -262,13 +335,22 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
                 .build());
   }
 
-  private static SessionResponse session(Outcome outcome) {
-    return SessionResponse.newBuilder().setSession(outcome.getSession()).build();
+  private SessionResponse session(Outcome outcome) {
+    return SessionResponse.newBuilder()
+        .setSession(outcome.getSession())
+        .setFeatureLevel(featureLevel.getAsInt())
+        .build();
   }
 
-  /** The fence of reads. */
-  private static long volumeOf(Rows rows, long sessionId) {
-    return VolumeQueries.requireSession(rows, sessionId).getVolumeId();
+  private long volumeOf(Rows rows, long sessionId) {
+    return volumeOf(guard.caller(), rows, sessionId);
+  }
+
+  /** Fences and authorizes a read. */
+  static long volumeOf(Caller caller, Rows rows, long sessionId) {
+    SessionRecord session = VolumeQueries.requireSession(rows, sessionId);
+    caller.storage(rows).requireRead(session);
+    return session.getVolumeId();
   }
 
   private <A> void propose(
@@ -280,13 +362,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   }
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {
-    Calls.answer(
-        observer,
-        () -> {
-          Calls.await(log.readBarrier());
-          try (ReadView view = store.view()) {
-            return query.apply(view);
-          }
-        });
+    Calls.answer(observer, () -> read(query));
+  }
+
+  private <A> A read(Function<ReadView, A> query) {
+    Calls.await(log.readBarrier());
+    try (ReadView view = store.view()) {
+      return query.apply(view);
+    }
   }
 }

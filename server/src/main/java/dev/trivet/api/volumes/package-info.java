@@ -2,8 +2,7 @@
  * Trivet's service Volumes: what mounts, the plugin and the command line ask for.
  *
  * <p>Start reading at {@link dev.trivet.api.volumes.VolumesService}; {@code FileDownload} sends a
- * file's bytes out, {@code ExtentUpload} takes bytes in, {@code KnownFields} keeps out of the log
- * what this version does not understand.
+ * file's bytes out, {@code ExtentUpload} takes bytes in.
  *
  * <p>Guarantees: a read that begins after a mutation was acknowledged sees it, on any node; a
  * request of a session that does not hold its volume any more is refused with {@code

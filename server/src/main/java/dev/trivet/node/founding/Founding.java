@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.proto.peer.IntroduceResponse;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -112,7 +113,8 @@ public final class Founding {
       }
       List<Member> founders = MemberForms.readAll(answer.getFoundersList());
       if (founders.contains(self)) {
-        return new Identity(self, answer.getClusterId(), founders, false);
+        return new Identity(
+            self, answer.getClusterId(), founders, false, answer.getInitialFeatureLevel());
       }
       if (MemberForms.readAll(answer.getMembersList()).contains(self)
           || MemberForms.readAll(answer.getAdmittingList()).contains(self)) {
@@ -152,7 +154,11 @@ public final class Founding {
       }
       founders.add(member);
     }
-    return new Identity(self, "%016x".formatted(random.nextLong() | 1), founders, false);
+    int level =
+        answers.values().stream()
+            .mapToInt(IntroduceResponse::getMaxFeatureLevel)
+            .reduce(FeatureLevel.HIGHEST, Math::min);
+    return new Identity(self, "%016x".formatted(random.nextLong() | 1), founders, false, level);
   }
 
   private @Nullable Founder ownFounder() {

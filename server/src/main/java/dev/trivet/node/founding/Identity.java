@@ -13,15 +13,27 @@ import java.util.List;
  * @param founders the founding voters, this node among them; empty for a node that was admitted
  *     later, which takes the configuration from the cluster's log
  * @param isComplete the folder has held everything a member keeps; what is not there now was lost
+ * @param initialFeatureLevel the highest level that all founders supported; 0 for a node that was
+ *     admitted later
  */
-public record Identity(Member self, String clusterId, List<Member> founders, boolean isComplete) {
+public record Identity(
+    Member self,
+    String clusterId,
+    List<Member> founders,
+    boolean isComplete,
+    int initialFeatureLevel) {
+  /** Without an initial feature level. */
+  public Identity(Member self, String clusterId, List<Member> founders, boolean isComplete) {
+    this(self, clusterId, founders, isComplete, 0);
+  }
+
   public Identity {
     founders = List.copyOf(founders);
   }
 
   /** Of a folder that holds everything from now on. */
   public Identity complete() {
-    return new Identity(self, clusterId, founders, true);
+    return new Identity(self, clusterId, founders, true, initialFeatureLevel);
   }
 
   public boolean isMember() {

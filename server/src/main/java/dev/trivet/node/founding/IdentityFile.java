@@ -77,6 +77,7 @@ public final class IdentityFile {
             .setClusterId(identity.clusterId())
             .addAllFounders(MemberForms.writeAll(identity.founders()))
             .setIsComplete(identity.isComplete())
+            .setInitialFeatureLevel(identity.initialFeatureLevel())
             .build()
             .toByteArray();
     file.write(payload);
@@ -90,7 +91,8 @@ public final class IdentityFile {
           MemberForms.read(row.getSelf()),
           row.getClusterId(),
           MemberForms.readAll(row.getFoundersList()),
-          row.getIsComplete());
+          row.getIsComplete(),
+          row.getInitialFeatureLevel());
     } catch (InvalidProtocolBufferException e) {
       throw ErrorCode.DATA_CORRUPT.exception(file.file() + " cannot be read: " + e.getMessage(), e);
     }

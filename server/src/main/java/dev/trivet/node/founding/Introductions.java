@@ -8,6 +8,7 @@ import dev.trivet.peer.PeerTrust;
 import dev.trivet.proto.peer.FoundingGrpc;
 import dev.trivet.proto.peer.IntroduceRequest;
 import dev.trivet.proto.peer.IntroduceResponse;
+import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.util.HashMap;
@@ -36,7 +37,10 @@ final class Introductions implements AutoCloseable {
     Map<Founder, IntroduceResponse> answers = new HashMap<>();
     refusal = "";
     IntroduceRequest request =
-        IntroduceRequest.newBuilder().setSelf(MemberForms.write(self)).build();
+        IntroduceRequest.newBuilder()
+            .setSelf(MemberForms.write(self))
+            .setMaxFeatureLevel(FeatureLevel.HIGHEST)
+            .build();
     for (Founder other : others) {
       ManagedChannel channel =
           channels.computeIfAbsent(

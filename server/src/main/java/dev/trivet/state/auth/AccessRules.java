@@ -3,8 +3,9 @@ package dev.trivet.state.auth;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
-import dev.trivet.proto.etcd.Role;
 import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.RoleRecord;
+import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.UserRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.Rows;
@@ -46,8 +47,8 @@ public final class AccessRules {
     if (Counter.AUTH_ENABLED.in(rows) == 0) {
       return new AccessRules(false, false, revision, Map.of());
     }
-    Map<String, Role> roles = new HashMap<>();
-    AuthRows.roles(rows).forEach(role -> roles.put(role.getName().toStringUtf8(), role));
+    Map<String, RoleRecord> roles = new HashMap<>();
+    AuthRows.roleRecords(rows).forEach(role -> roles.put(role.getName().toStringUtf8(), role));
     Map<String, User> users = new HashMap<>();
     for (UserRecord user : AuthRows.users(rows)) {
       users.put(
@@ -119,6 +120,14 @@ public final class AccessRules {
     return refuse(asker, Access.WRITE, key, end);
   }
 
+  /** Whether one of the user's roles has a permission for a volume or bucket. */
+  boolean grantsStorage(String name, StoragePermission.Kind kind, String target, boolean isWrite) {
+    User user = users.get(name);
+    return user != null
+        && user.roles.stream()
+            .anyMatch(role -> StoragePermissions.allows(role, kind, target, isWrite));
+  }
+
   private enum Access {
     READ,
     WRITE
@@ -143,11 +152,11 @@ public final class AccessRules {
   /** What one user may do. Worked out at the first question, by whoever asks it. */
   private static final class User {
     private final Set<String> roleNames;
-    private final List<Role> roles;
+    private final List<RoleRecord> roles;
     private volatile @Nullable Grants reads;
     private volatile @Nullable Grants writes;
 
-    User(Set<String> roleNames, List<Role> roles) {
+    User(Set<String> roleNames, List<RoleRecord> roles) {
       this.roleNames = roleNames;
       this.roles = roles;
     }
@@ -184,7 +193,7 @@ public final class AccessRules {
     private Grants of(Permission.Type wanted) {
       return Grants.of(
           roles.stream()
-              .flatMap(role -> role.getKeyPermissionList().stream())
+              .flatMap(role -> role.getKeyPermissionsList().stream())
               .filter(
                   permission ->
                       permission.getPermType() == wanted

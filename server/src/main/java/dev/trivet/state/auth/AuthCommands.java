@@ -14,6 +14,9 @@ import dev.trivet.proto.log.AuthResult;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.RoleRecord;
+import dev.trivet.proto.log.RoleStoragePermission;
+import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.UserRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -21,6 +24,7 @@ import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +63,8 @@ public final class AuthCommands {
           DELETE_ROLE,
           GRANT_PERMISSION,
           REVOKE_PERMISSION,
+          GRANT_STORAGE,
+          REVOKE_STORAGE,
           RESTORE ->
           true;
       default -> false;
@@ -88,6 +94,10 @@ public final class AuthCommands {
         case DELETE_ROLE -> commands.deleteRole(command.getDeleteRole().getRole());
         case GRANT_PERMISSION -> commands.grantPermission(command.getGrantPermission());
         case REVOKE_PERMISSION -> commands.revokePermission(command.getRevokePermission());
+        case GRANT_STORAGE ->
+            commands.changeStorage(command.getGrantStorage(), StoragePermissions::granted);
+        case REVOKE_STORAGE ->
+            commands.changeStorage(command.getRevokeStorage(), StoragePermissions::revoked);
         case ISSUE_TOKEN -> {
           return AuthTokens.issue(context, command.getIssueToken());
         }
@@ -247,6 +257,14 @@ public final class AuthCommands {
       throw ErrorCode.PERMISSION_NOT_GRANTED.exception();
     }
     write(role.toBuilder().clearKeyPermission().addAllKeyPermission(left).build());
+    changed();
+  }
+
+  private void changeStorage(
+      RoleStoragePermission request, BiFunction<RoleRecord, StoragePermission, RoleRecord> change) {
+    RoleRecord role =
+        change.apply(AuthQueries.role(context.rows(), request.getRole()), request.getPermission());
+    context.rows().put(Table.AUTH_ROLE, role.getName().toByteArray(), role.toByteArray());
     changed();
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.HashedPassword;
+import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.UserRecord;
 import dev.trivet.store.Rows;
 import java.util.List;
@@ -49,6 +50,19 @@ public final class AuthQueries {
       throw ErrorCode.ROLE_NOT_FOUND.exception();
     }
     return role.equals(AccessRules.ROOT) ? List.of(EVERYTHING) : known.getKeyPermissionList();
+  }
+
+  /**
+   * A role with its permissions for keys, volumes and buckets.
+   *
+   * @throws dev.trivet.errors.TrivetException ROLE_NOT_FOUND
+   */
+  public static RoleRecord role(Rows rows, String name) {
+    RoleRecord role = AuthRows.roleRecord(rows, name);
+    if (role == null) {
+      throw ErrorCode.ROLE_NOT_FOUND.exception();
+    }
+    return role;
   }
 
   /** The names of all users, sorted. */

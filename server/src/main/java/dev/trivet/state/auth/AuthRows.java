@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.proto.etcd.Role;
+import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.TokenRecord;
 import dev.trivet.proto.log.UserRecord;
 import dev.trivet.store.Cursor;
@@ -33,6 +34,15 @@ final class AuthRows {
 
   static @Nullable Role role(Rows rows, String name) {
     return find(rows, Table.AUTH_ROLE, nameKey(name), Role.parser());
+  }
+
+  /** The same row as {@link #role}, with its storage permissions. */
+  static @Nullable RoleRecord roleRecord(Rows rows, String name) {
+    return find(rows, Table.AUTH_ROLE, nameKey(name), RoleRecord.parser());
+  }
+
+  static List<RoleRecord> roleRecords(Rows rows) {
+    return all(rows, Table.AUTH_ROLE, RoleRecord.parser());
   }
 
   static @Nullable TokenRecord token(Rows rows, long id) {

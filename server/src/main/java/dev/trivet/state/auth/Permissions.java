@@ -76,12 +76,20 @@ public final class Permissions {
           DELETE_OBJECT,
           CREATE_VOLUME,
           DELETE_VOLUME,
+          UNDELETE_VOLUME,
+          PURGE_TRASH,
           OPEN_SESSION,
           RENEW_SESSION,
           CLOSE_SESSION,
           MUTATE_VOLUME ->
           rules.refuseUser(asker);
+      case UPDATE_VOLUME ->
+          command.getUpdateVolume().hasOwner() ? rules.refuseRoot(asker) : rules.refuseUser(asker);
       case COMPACT,
+          CHANGE_SETTINGS,
+          SET_BUCKET_OWNER,
+          GRANT_STORAGE,
+          REVOKE_STORAGE,
           KEEP_PLACE,
           AUTH_ENABLE,
           AUTH_DISABLE,
@@ -102,6 +110,7 @@ public final class Permissions {
               : rules.refuseRoot(asker);
       // What nodes propose of their own accord, or after they have seen a password.
       case TAKE_LEADERSHIP,
+          RAISE_FEATURE_LEVEL,
           EXPIRE_DUE,
           EXPIRE_LEASES,
           SPACE_ALARM,

@@ -42,7 +42,15 @@ public enum Counter {
   /** The last token id given. */
   AUTH_TOKEN_ID("auth-token-id", 0),
   /** How many clients' requests are remembered. */
-  REQUEST_CLIENTS("request-clients", 0);
+  REQUEST_CLIENTS("request-clients", 0),
+  /** The cluster's feature level. */
+  FEATURE_LEVEL("feature-level", 0),
+  /** 1 while every user may use every volume and bucket. */
+  STORAGE_OPEN("storage-open", 0),
+  /** How long a removed volume stays in the trash. */
+  TRASH_RETENTION_MILLIS("trash-retention", 24 * 3_600_000L),
+  /** How many volumes are in the trash. */
+  TRASH_COUNT("trash-count", 0);
 
   @SuppressWarnings(
       "ImmutableEnumChecker") // Filled once, in the constructor, and never handed out to be

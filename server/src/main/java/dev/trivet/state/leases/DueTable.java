@@ -16,7 +16,8 @@ public final class DueTable {
   public enum Kind {
     LEASE('l'),
     SESSION('s'),
-    TOKEN('t');
+    TOKEN('t'),
+    TRASHED_VOLUME('v');
 
     private final char letter;
 

@@ -22,6 +22,7 @@ import dev.trivet.state.keys.Compaction;
 import dev.trivet.state.keys.KeyWriter;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.Trash;
 import dev.trivet.store.Table;
 
 /**
@@ -112,6 +113,7 @@ public final class LeaseCommands {
         // Of an earlier version.
         case LEASE -> DueTable.remove(context, DueTable.Kind.LEASE, due.id(), due.expiryMillis());
         case SESSION -> SessionCommands.expire(context, due.id());
+        case TRASHED_VOLUME -> Trash.expire(context, due.id());
         case TOKEN -> AuthTokens.expire(context, due.id());
       }
     }

@@ -1,7 +1,9 @@
 package dev.trivet.state.objects;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.ExtentRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
@@ -37,16 +39,44 @@ public final class ExtentReferences {
    * @throws IllegalStateException when {@link #mayRetain} was not asked, and the extent is garbage
    */
   public static void retain(EntryContext context, ExtentId id, long sizeBytes) {
+    retain(context, id, sizeBytes, 0);
+  }
+
+  /**
+   * Counts one more reference for a write to a volume. From feature level 1 on, an extent belongs
+   * to the volume that referred to it first: a writer that learns another id cannot read or pin it.
+   *
+   * @throws dev.trivet.errors.TrivetException PERMISSION_DENIED if it belongs to something else
+   */
+  public static void retainForVolume(
+      EntryContext context, ExtentId id, long sizeBytes, long volumeId) {
+    if (FeatureLevel.in(context.rows()) < FeatureLevel.STORAGE_CONTROL) {
+      retain(context, id, sizeBytes);
+      return;
+    }
+    ExtentRecord record = record(context, id);
+    if (record != null && record.getVolumeId() != volumeId) {
+      throw ErrorCode.PERMISSION_DENIED.exception(
+          "permission denied: extent " + id + " was not uploaded for this volume");
+    }
+    retain(context, id, sizeBytes, volumeId);
+  }
+
+  private static void retain(EntryContext context, ExtentId id, long sizeBytes, long volumeId) {
     ExtentRecord record = record(context, id);
     if (record == null) {
-      write(context, id, sizeBytes, 1);
+      write(
+          context,
+          id,
+          ExtentRecord.newBuilder().setSizeBytes(sizeBytes).setVolumeId(volumeId).build(),
+          1);
       context.tell(new Change.ExtentReferenced(id));
       return;
     }
     if (record.getReferences() == 0) {
       throw new IllegalStateException("extent " + id + " is garbage and cannot be named again");
     }
-    write(context, id, record.getSizeBytes(), record.getReferences() + 1);
+    write(context, id, record, record.getReferences() + 1);
   }
 
   /**
@@ -59,7 +89,7 @@ public final class ExtentReferences {
     if (record == null || record.getReferences() == 0) {
       throw new IllegalStateException("extent " + id + " is released more often than retained");
     }
-    write(context, id, record.getSizeBytes(), record.getReferences() - 1);
+    write(context, id, record, record.getReferences() - 1);
     if (record.getReferences() == 1) {
       context.rows().put(Table.GARBAGE, garbageKey(context.timeMillis(), id), NO_VALUE);
       context.tell(new Change.ExtentReleased(id));
@@ -99,9 +129,8 @@ public final class ExtentReferences {
     }
   }
 
-  private static void write(EntryContext context, ExtentId id, long sizeBytes, long references) {
-    ExtentRecord record =
-        ExtentRecord.newBuilder().setSizeBytes(sizeBytes).setReferences(references).build();
+  private static void write(EntryContext context, ExtentId id, ExtentRecord old, long references) {
+    ExtentRecord record = old.toBuilder().setReferences(references).build();
     context.rows().put(Table.EXTENT, id.toBytes(), record.toByteArray());
   }
 }

@@ -12,6 +12,7 @@ import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.DropGarbage;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
@@ -40,7 +41,10 @@ public final class ObjectCommands {
 
   private ObjectCommands() {}
 
-  public static Outcome createBucket(EntryContext context, CreateBucket command) {
+  /**
+   * @param owner empty for none
+   */
+  public static Outcome createBucket(EntryContext context, CreateBucket command, String owner) {
     String name = command.getBucket();
     if (!ObjectForms.isBucketName(name)) {
       return EntryContext.refuse(
@@ -52,7 +56,20 @@ public final class ObjectCommands {
     }
     write(
         context,
-        BucketRecord.newBuilder().setName(name).setCreatedMillis(context.timeMillis()).build());
+        BucketRecord.newBuilder()
+            .setName(name)
+            .setCreatedMillis(context.timeMillis())
+            .setOwner(owner)
+            .build());
+    return DONE;
+  }
+
+  public static Outcome setOwner(EntryContext context, SetBucketOwner command) {
+    BucketRecord bucket = bucket(context, command.getBucket());
+    if (bucket == null) {
+      return EntryContext.refuse(ErrorCode.BUCKET_NOT_FOUND);
+    }
+    write(context, bucket.toBuilder().setOwner(command.getOwner()).build());
     return DONE;
   }
 

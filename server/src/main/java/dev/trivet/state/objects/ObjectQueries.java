@@ -12,6 +12,7 @@ import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads of buckets, objects and extents, on a view or a batch. */
@@ -43,10 +44,19 @@ public final class ObjectQueries {
 
   /** At most so many buckets in the order of their names. */
   public static List<BucketRecord> buckets(Rows rows, int limit) {
+    return buckets(rows, "", _ -> true, limit);
+  }
+
+  /** At most so many of the wanted buckets whose names come after {@code startAfter}, in order. */
+  public static List<BucketRecord> buckets(
+      Rows rows, String startAfter, Predicate<BucketRecord> isWanted, int limit) {
     List<BucketRecord> buckets = new ArrayList<>();
-    try (Cursor cursor = rows.scan(Table.BUCKET, new byte[0], null)) {
+    try (Cursor cursor = rows.scan(Table.BUCKET, ObjectRows.bucketKey(startAfter + '\0'), null)) {
       while (buckets.size() < limit && cursor.next()) {
-        buckets.add(ObjectRows.bucket(cursor.value()));
+        BucketRecord bucket = ObjectRows.bucket(cursor.value());
+        if (isWanted.test(bucket)) {
+          buckets.add(bucket);
+        }
       }
     }
     return buckets;

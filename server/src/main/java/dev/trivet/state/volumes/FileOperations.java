@@ -115,7 +115,8 @@ final class FileOperations {
       throw ErrorCode.UPLOAD_EXPIRED.exception(
           "the write names an extent that was deleted meanwhile");
     }
-    ExtentReferences.retain(volume.context(), id, extentSize(operation, range));
+    ExtentReferences.retainForVolume(
+        volume.context(), id, extentSize(operation, range), volume.id());
   }
 
   private static void requireSize(long size) {

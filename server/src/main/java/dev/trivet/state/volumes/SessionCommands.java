@@ -15,6 +15,7 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +32,14 @@ public final class SessionCommands {
 
   private SessionCommands() {}
 
-  /** The outcome is the session. Sent again with the same id, it is the same session. */
-  public static Outcome openSession(EntryContext context, OpenSession command) {
+  /**
+   * The outcome is the session. A retry with the same id returns the same session.
+   *
+   * @param user the only one who may use the session; empty for any
+   * @param mayWrite if not true of the volume, the session is read-only
+   */
+  public static Outcome openSession(
+      EntryContext context, OpenSession command, String user, Predicate<VolumeRecord> mayWrite) {
     Outcome malformed = refuseForm(command);
     if (malformed != null) {
       return malformed;
@@ -51,7 +58,8 @@ public final class SessionCommands {
     if (known != null && !isOver(context, known)) {
       return outcome(known);
     }
-    Outcome inUse = refuseInUse(context, volume);
+    boolean isWriter = mayWrite.test(volume);
+    Outcome inUse = refuseInUse(context, volume, isWriter);
     if (inUse != null) {
       return inUse;
     }
@@ -62,6 +70,8 @@ public final class SessionCommands {
             .setVolume(volume.getName())
             .setHolder(command.getHolder())
             .setTtlMillis(command.getTtlMillis())
+            .setUser(user)
+            .setIsReadOnly(!isWriter)
             .build();
     setSession(context, volume.getId(), command.getSessionId());
     return outcome(extend(context, session));
@@ -116,8 +126,12 @@ public final class SessionCommands {
     return session;
   }
 
-  /** Null when nobody has the volume mounted any more; a session whose time is over is ended. */
-  static @Nullable Outcome refuseInUse(EntryContext context, VolumeRecord volume) {
+  /**
+   * Null if the volume is not mounted any more. An expired session is ended. So is a read-only one
+   * when a writer needs the volume: read access must not be enough to keep its owner out.
+   */
+  static @Nullable Outcome refuseInUse(
+      EntryContext context, VolumeRecord volume, boolean isWriter) {
     if (volume.getSessionId() == 0) {
       return null;
     }
@@ -125,7 +139,7 @@ public final class SessionCommands {
     if (session == null) {
       throw new IllegalStateException("the session of volume " + volume.getName() + " is gone");
     }
-    if (isOver(context, session)) {
+    if (isOver(context, session) || (isWriter && session.getIsReadOnly())) {
       end(context, session);
       return null;
     }

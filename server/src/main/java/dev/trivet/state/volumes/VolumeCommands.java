@@ -7,10 +7,12 @@ import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Table;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Volumes as a whole.
@@ -28,9 +30,41 @@ public final class VolumeCommands {
 
   private VolumeCommands() {}
 
-  /** The outcome is the volume. */
-  public static Outcome createVolume(EntryContext context, CreateVolume command) {
-    String name = command.getName();
+  /**
+   * The outcome is the volume.
+   *
+   * @param owner empty for none
+   */
+  public static Outcome createVolume(EntryContext context, CreateVolume command, String owner) {
+    VolumeRecord existing = VolumeQueries.volume(context.rows(), command.getName());
+    if (existing != null && command.getIfAbsent()) {
+      return outcome(existing);
+    }
+    Outcome unusable = refuseName(context, command.getName());
+    if (unusable != null) {
+      return unusable;
+    }
+    VolumeRecord volume =
+        VolumeRecord.newBuilder()
+            .setId(context.next(Counter.VOLUME_ID))
+            .setName(command.getName())
+            .setQuotaBytes(command.getQuotaBytes())
+            .setNextInode(VolumeWriter.ROOT + 1)
+            .setInodeCount(1)
+            .setCreatedMillis(context.timeMillis())
+            .setOwner(owner)
+            .build();
+    context
+        .rows()
+        .put(
+            Table.INODE,
+            VolumeRows.pair(volume.getId(), VolumeWriter.ROOT),
+            root(context).toByteArray());
+    return publish(context, volume);
+  }
+
+  /** Null if another volume can be added under this name. */
+  static @Nullable Outcome refuseName(EntryContext context, String name) {
     if (!Names.isVolumeName(name)) {
       return EntryContext.refuse(
           ErrorCode.INVALID_ARGUMENT,
@@ -39,55 +73,101 @@ public final class VolumeCommands {
               + name
               + "'");
     }
-    VolumeRecord existing = VolumeQueries.volume(context.rows(), name);
-    if (existing != null) {
-      return command.getIfAbsent()
-          ? Outcome.newBuilder().setVolume(existing).build()
-          : EntryContext.refuse(ErrorCode.VOLUME_EXISTS, "volume " + name + " exists");
+    if (VolumeQueries.volume(context.rows(), name) != null) {
+      return EntryContext.refuse(ErrorCode.VOLUME_EXISTS, "volume " + name + " exists");
     }
     long count = context.get(Counter.VOLUME_COUNT);
-    if (count >= MAX_VOLUMES) {
-      return EntryContext.refuse(
-          ErrorCode.NOT_PERMITTED, "there are " + count + " volumes, which is the most");
-    }
-    context.set(Counter.VOLUME_COUNT, count + 1);
-    VolumeRecord volume =
-        VolumeRecord.newBuilder()
-            .setId(context.next(Counter.VOLUME_ID))
-            .setName(name)
-            .setQuotaBytes(command.getQuotaBytes())
-            .setNextInode(VolumeWriter.ROOT + 1)
-            .setInodeCount(1)
-            .setCreatedMillis(context.timeMillis())
-            .build();
-    byte[] id = VolumeRows.number(volume.getId());
-    context.rows().put(Table.VOLUME, id, volume.toByteArray());
-    context.rows().put(Table.VOLUME_NAME, VolumeRows.name(name), id);
+    return count < MAX_VOLUMES
+        ? null
+        : EntryContext.refuse(
+            ErrorCode.NOT_PERMITTED, "there are " + count + " volumes, which is the most");
+  }
+
+  /** Writes a volume under a name that {@link #refuseName} accepted. The outcome is the volume. */
+  static Outcome publish(EntryContext context, VolumeRecord volume) {
+    context.next(Counter.VOLUME_COUNT);
     context
         .rows()
         .put(
-            Table.INODE,
-            VolumeRows.pair(volume.getId(), VolumeWriter.ROOT),
-            root(context).toByteArray());
-    return Outcome.newBuilder().setVolume(volume).build();
+            Table.VOLUME_NAME,
+            VolumeRows.name(volume.getName()),
+            VolumeRows.number(volume.getId()));
+    return write(context, volume);
   }
 
-  /** The name is free at once; what the volume held is removed in steps, by {@link Sweep}. */
+  /** Changes quota or owner, also while the volume is mounted. The outcome is the volume. */
+  public static Outcome updateVolume(EntryContext context, UpdateVolume command) {
+    VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getName());
+    if (volume == null) {
+      return notFound(command.getName());
+    }
+    VolumeRecord.Builder changed = volume.toBuilder();
+    if (command.hasQuotaBytes()) {
+      long quota = command.getQuotaBytes();
+      long used = volume.getUsedBytes() + volume.getInodeCount() * VolumeWriter.INODE_BYTES;
+      if (quota != 0 && Long.compareUnsigned(quota, used) < 0) {
+        return EntryContext.refuse(
+            ErrorCode.INVALID_ARGUMENT,
+            "volume "
+                + volume.getName()
+                + " uses "
+                + used
+                + " bytes, more than a quota of "
+                + quota
+                + ": delete files first");
+      }
+      changed.setQuotaBytes(quota);
+    }
+    if (command.hasOwner()) {
+      changed.setOwner(command.getOwner());
+    }
+    return write(context, changed.build());
+  }
+
+  /**
+   * Frees the name at once. The volume moves to the {@link Trash}, and is the outcome; or it is
+   * destroyed: on request, with a retention of 0, and below feature level 1.
+   */
   public static Outcome deleteVolume(EntryContext context, DeleteVolume command) {
     VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getName());
     if (volume == null) {
-      return EntryContext.refuse(
-          ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + command.getName());
+      return notFound(command.getName());
     }
-    Outcome inUse = SessionCommands.refuseInUse(context, volume);
-    if (inUse != null) {
-      return inUse;
+    boolean isTrashed = !command.getPurge() && Trash.isEnabled(context);
+    Outcome rejected = isTrashed ? Trash.refuseIfFull(context, volume) : null;
+    if (rejected == null) {
+      rejected = SessionCommands.refuseInUse(context, volume, true);
     }
-    context.rows().delete(Table.VOLUME, VolumeRows.number(volume.getId()));
+    if (rejected != null) {
+      return rejected;
+    }
     context.rows().delete(Table.VOLUME_NAME, VolumeRows.name(volume.getName()));
     context.set(Counter.VOLUME_COUNT, context.get(Counter.VOLUME_COUNT) - 1);
-    Sweep.volume(context, volume.getId());
+    if (isTrashed) {
+      return Trash.add(context, volume.toBuilder().clearSessionId().build());
+    }
+    destroy(context, volume.getId());
     return DONE;
+  }
+
+  /** Deletes the row of a volume that has no name; {@link Sweep} removes its files in steps. */
+  static void destroy(EntryContext context, long id) {
+    context.rows().delete(Table.VOLUME, VolumeRows.number(id));
+    Sweep.volume(context, id);
+  }
+
+  /** The outcome is the volume. */
+  static Outcome write(EntryContext context, VolumeRecord volume) {
+    context.rows().put(Table.VOLUME, VolumeRows.number(volume.getId()), volume.toByteArray());
+    return outcome(volume);
+  }
+
+  private static Outcome outcome(VolumeRecord volume) {
+    return Outcome.newBuilder().setVolume(volume).build();
+  }
+
+  private static Outcome notFound(String name) {
+    return EntryContext.refuse(ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + name);
   }
 
   private static InodeRecord root(EntryContext context) {

@@ -44,6 +44,15 @@ public final class VolumeQueries {
     return VolumeRows.find(rows, Table.VOLUME, VolumeRows.number(id), VolumeRecord.parser());
   }
 
+  /** The volume that a session holds. */
+  public static VolumeRecord volumeOf(Rows rows, SessionRecord session) {
+    VolumeRecord volume = volume(rows, session.getVolumeId());
+    if (volume == null) {
+      throw new IllegalStateException("a session holds the missing volume " + session.getVolume());
+    }
+    return volume;
+  }
+
   /** All volumes in the order of their names: at most {@link VolumeCommands#MAX_VOLUMES}. */
   public static List<VolumeRecord> volumes(Rows rows) {
     List<VolumeRecord> volumes = new ArrayList<>();

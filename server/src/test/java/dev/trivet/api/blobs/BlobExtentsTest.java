@@ -94,7 +94,9 @@ final class BlobExtentsTest {
 
     try (OpenPort port =
         OpenPort.of(
-            List.of(new BlobsService(node.replica, node.store, fake, InstantSource.system())),
+            List.of(
+                new BlobsService(
+                    node.replica, node.store, fake, InstantSource.system(), node.guard)),
             List.of())) {
       BlobsGrpc.newBlockingStub(port.channel())
           .getBlob(request)
@@ -106,7 +108,7 @@ final class BlobExtentsTest {
   }
 
   private BlobUpload upload(CommandLog log, ExtentStorage extents) {
-    return new BlobUpload(log, node.store, extents, InstantSource.system());
+    return new BlobUpload(log, node.store, extents, InstantSource.system(), node.guard.caller());
   }
 
   private static void fillExtent(BlobUpload upload) {

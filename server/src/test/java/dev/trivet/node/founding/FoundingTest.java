@@ -141,7 +141,11 @@ final class FoundingTest {
               List.of(),
               List.of(
                   new FoundingReplies(
-                      founding::identity, () -> members, () -> admitting, strangers::add)));
+                      founding::identity,
+                      () -> members,
+                      () -> admitting,
+                      strangers::add,
+                      () -> 0)));
       waiting = Thread.ofVirtual().start(this::run);
     }
 

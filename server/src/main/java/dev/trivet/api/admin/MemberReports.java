@@ -1,0 +1,59 @@
+package dev.trivet.api.admin;
+
+import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.peer.NodesGrpc;
+import dev.trivet.proto.peer.ObserveNodeRequest;
+import dev.trivet.proto.peer.ObserveNodeResponse;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks members for their status, all at once, each with a second to respond. Thread-safe. */
+public final class MemberReports {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberReports.class);
+  private static final long OBSERVE_SECONDS = 1;
+
+  private final PeerNetwork peers;
+  private final Member self;
+  private final NodeReplies own;
+
+  public MemberReports(PeerNetwork peers, Member self, NodeReplies own) {
+    this.peers = peers;
+    this.self = self;
+    this.own = own;
+  }
+
+  /** By member id; members that do not respond in time are left out. Blocks. */
+  public Map<Long, ObserveNodeResponse> of(List<Member> members) {
+    Map<Long, ObserveNodeResponse> reports = new HashMap<>();
+    Map<Long, Future<ObserveNodeResponse>> calls = new HashMap<>();
+    for (Member member : members) {
+      if (member.id() == self.id()) {
+        reports.put(member.id(), own.report());
+      } else {
+        calls.put(
+            member.id(),
+            NodesGrpc.newFutureStub(peers.channel(member))
+                .withDeadlineAfter(OBSERVE_SECONDS, TimeUnit.SECONDS)
+                .observe(ObserveNodeRequest.getDefaultInstance()));
+      }
+    }
+    calls.forEach(
+        (id, call) -> {
+          try {
+            reports.put(id, call.get());
+          } catch (ExecutionException e) {
+            LOG.debug("a member did not respond", e);
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+          }
+        });
+    return reports;
+  }
+}

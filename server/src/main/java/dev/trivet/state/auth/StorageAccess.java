@@ -1,0 +1,118 @@
+package dev.trivet.state.auth;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.StoragePermission;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.entry.Counter;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.store.Rows;
+
+/**
+ * What one caller may do with volumes and buckets.
+ *
+ * <p>A caller has full access if authentication is off, if storage access is set to open, if it has
+ * the root role, or if the volume or bucket is its own or has no owner. Otherwise it needs a role
+ * with a permission for the name. Below feature level 1 nothing has an owner, so every user has
+ * full access.
+ *
+ * <p>The {@code require} methods throw {@code PERMISSION_DENIED}. That the caller is a valid user
+ * must have been checked before. Valid as long as the rows are.
+ */
+public final class StorageAccess {
+  private final AccessRules rules;
+  private final Rows rows;
+  private final Asker caller;
+
+  public StorageAccess(AccessRules rules, Rows rows, Asker caller) {
+    this.rules = rules;
+    this.rows = rows;
+    this.caller = caller;
+  }
+
+  /** The name to record as owner of what the caller creates; empty if there is none to record. */
+  public String owner() {
+    boolean hasOwners = FeatureLevel.in(rows) >= FeatureLevel.STORAGE_CONTROL;
+    return hasOwners && rules.isEnabled() ? caller.getUser() : "";
+  }
+
+  public boolean mayRead(VolumeRecord volume) {
+    return may(StoragePermission.Kind.VOLUME, volume.getName(), volume.getOwner(), false);
+  }
+
+  public boolean mayWrite(VolumeRecord volume) {
+    return may(StoragePermission.Kind.VOLUME, volume.getName(), volume.getOwner(), true);
+  }
+
+  public boolean mayRead(BucketRecord bucket) {
+    return may(StoragePermission.Kind.BUCKET, bucket.getName(), bucket.getOwner(), false);
+  }
+
+  public void requireRead(VolumeRecord volume) {
+    require(mayRead(volume), "read volume " + volume.getName());
+  }
+
+  public void requireWrite(VolumeRecord volume) {
+    require(mayWrite(volume), "change volume " + volume.getName());
+  }
+
+  public void requireRead(BucketRecord bucket) {
+    require(mayRead(bucket), "read bucket " + bucket.getName());
+  }
+
+  public void requireWrite(BucketRecord bucket) {
+    require(
+        may(StoragePermission.Kind.BUCKET, bucket.getName(), bucket.getOwner(), true),
+        "change bucket " + bucket.getName());
+  }
+
+  /** The session must be the caller's own. */
+  public void requireHolder(SessionRecord session) {
+    require(isUnrestrictedFor(session.getUser()), "use a session of another user");
+  }
+
+  /** The session must be the caller's own, and the caller must still be allowed to read. */
+  public void requireRead(SessionRecord session) {
+    if (rules.isEnabled()) {
+      requireHolder(session);
+      requireRead(VolumeQueries.volumeOf(rows, session));
+    }
+  }
+
+  /** The session must be the caller's own and writable, and the caller still allowed to write. */
+  public void requireWrite(SessionRecord session) {
+    require(!session.getIsReadOnly(), "write through a read-only session");
+    if (rules.isEnabled()) {
+      requireHolder(session);
+      requireWrite(VolumeQueries.volumeOf(rows, session));
+    }
+  }
+
+  /** An owner to assign must be an existing user, or empty for none. */
+  public void requireValidOwner(String owner) {
+    if (!owner.isEmpty() && AuthRows.user(rows, owner) == null) {
+      throw ErrorCode.USER_NOT_FOUND.exception();
+    }
+  }
+
+  private boolean may(StoragePermission.Kind kind, String name, String owner, boolean isWrite) {
+    return isUnrestrictedFor(owner) || rules.grantsStorage(caller.getUser(), kind, name, isWrite);
+  }
+
+  private boolean isUnrestrictedFor(String owner) {
+    return owner.isEmpty()
+        || owner.equals(caller.getUser())
+        || rules.refuseRoot(caller) == null
+        || Counter.STORAGE_OPEN.in(rows) != 0;
+  }
+
+  private void require(boolean isAllowed, String action) {
+    if (!isAllowed) {
+      throw ErrorCode.PERMISSION_DENIED.exception(
+          "permission denied: user '" + caller.getUser() + "' may not " + action);
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package dev.trivet.state.cluster;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.Done;
+import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.RaiseFeatureLevel;
+import dev.trivet.state.entry.Counter;
+import dev.trivet.state.entry.EntryContext;
+import dev.trivet.store.Rows;
+import dev.trivet.store.StoreFormat;
+
+/**
+ * The cluster's feature level: a replicated counter that says which commands, fields and rules are
+ * in use.
+ *
+ * <p>Invariants: the level never falls; it is raised only when every member supports the new level;
+ * while the cluster is at level N, this build writes exactly the rows that a build whose highest
+ * level is N writes. Nodes of both builds can therefore be mixed, and an upgrade can be undone
+ * until it is finalized.
+ */
+public final class FeatureLevel {
+  /** Owners and permissions of volumes and buckets, the trash, quota changes, settings. */
+  public static final int STORAGE_CONTROL = 1;
+
+  /** The highest level that this build supports. */
+  public static final int HIGHEST = STORAGE_CONTROL;
+
+  private FeatureLevel() {}
+
+  /** The cluster's level. */
+  public static int in(Rows rows) {
+    return (int) Counter.FEATURE_LEVEL.in(rows);
+  }
+
+  /** The lowest level at which a command may enter the log. */
+  public static int requiredBy(Command command) {
+    return switch (command.getKindCase()) {
+      case CHANGE_SETTINGS,
+          SET_BUCKET_OWNER,
+          UPDATE_VOLUME,
+          UNDELETE_VOLUME,
+          PURGE_TRASH,
+          GRANT_STORAGE,
+          REVOKE_STORAGE ->
+          STORAGE_CONTROL;
+      case DELETE_VOLUME -> command.getDeleteVolume().getPurge() ? STORAGE_CONTROL : 0;
+      default -> 0;
+    };
+  }
+
+  /** The error for a request that needs a higher level than the cluster has. */
+  public static TrivetException tooLow(int required, int current) {
+    return ErrorCode.UPGRADE_NOT_FINALIZED.exception(
+        "this request needs feature level " + required + ", the cluster is at level " + current);
+  }
+
+  /** The command that raises the level. */
+  public static Command raiseTo(int level) {
+    return Command.newBuilder()
+        .setRaiseFeatureLevel(RaiseFeatureLevel.newBuilder().setLevel(level))
+        .build();
+  }
+
+  /**
+   * Raises the level, and with it the store's format, so that older builds refuse to open it.
+   *
+   * @throws TrivetException DATA_TOO_NEW, which stops the node, if this build lacks the level
+   */
+  public static Outcome raise(EntryContext context, RaiseFeatureLevel command) {
+    long level = Integer.toUnsignedLong(command.getLevel());
+    if (level > HIGHEST) {
+      throw ErrorCode.DATA_TOO_NEW.exception(
+          "the cluster is at feature level "
+              + level
+              + ", this version supports levels up to "
+              + HIGHEST);
+    }
+    if (level > in(context.rows())) {
+      context.set(Counter.FEATURE_LEVEL, level);
+      StoreFormat.raise(context.rows(), (int) level);
+    }
+    return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
+  }
+}
