@@ -1,33 +1,45 @@
 package dev.trivet.client;
 
 import dev.trivet.errors.ErrorCode;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Numbers of bytes as people write them. */
 public final class ByteSize {
   private static final String UNITS = "kmgtp";
   private static final int UNIT_SHIFT = 10;
+  private static final Pattern SIZE =
+      Pattern.compile("([0-9]{1,19}(\\.[0-9]{1,19})?) *(?:([kmgtp])i?)?b?");
 
   private ByteSize() {}
 
   /**
-   * Reads a number of bytes.
+   * Reads a number of bytes. Every unit is a power of 1,024, so 10g, 10GB, 10Gi and 10GiB are the
+   * same size. A part of a byte is rounded up.
    *
-   * @param text digits, then nothing or one of k, m, g, t, p (powers of 1,024), in either case
+   * @param text a number with an optional unit k, m, g, t or p, in either case; the number may have
+   *     a fraction if it has a unit
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if it has another form, or is above
    *     2^63-1
    */
   public static long parse(String text) {
-    String lower = text.toLowerCase(Locale.ROOT);
-    int unit = lower.isEmpty() ? -1 : UNITS.indexOf(lower.charAt(lower.length() - 1));
-    String digits = unit < 0 ? lower : lower.substring(0, lower.length() - 1);
-    if (!digits.matches("[0-9]{1,19}")) {
+    Matcher size = SIZE.matcher(text.strip().toLowerCase(Locale.ROOT));
+    if (!size.matches() || (size.group(2) != null && size.group(3) == null)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "'" + text + "' is no number of bytes: digits, then nothing or one of k, m, g, t, p");
+          "'"
+              + text
+              + "' is not a size: write bytes, or a number and one of k, m, g, t, p, as in 1.5g or 10GiB");
     }
+    int power = size.group(3) == null ? 0 : UNITS.indexOf(size.group(3)) + 1;
     try {
-      return Math.multiplyExact(Long.parseLong(digits), 1L << (UNIT_SHIFT * (unit + 1)));
-    } catch (ArithmeticException | NumberFormatException e) {
+      return new BigDecimal(size.group(1))
+          .multiply(BigDecimal.valueOf(1L << (UNIT_SHIFT * power)))
+          .setScale(0, RoundingMode.CEILING)
+          .longValueExact();
+    } catch (ArithmeticException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "'" + text + "' is above " + Long.MAX_VALUE + " bytes", e);
     }

@@ -16,6 +16,13 @@ final class ByteSizeTest {
     "1k,1024",
     "500M,524288000",
     "2g,2147483648",
+    "10GB,10737418240",
+    "10GiB,10737418240",
+    "10Gi,10737418240",
+    "1.5g,1610612736",
+    "' 1 g ',1073741824",
+    "512B,512",
+    "0.1k,103",
     "9223372036854775807,9223372036854775807"
   })
   void aUnitIsAPowerOf1024(String text, long bytes) {
@@ -23,7 +30,8 @@ final class ByteSizeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "k", "1x", "-1", "1.5g", "1 g", "9223372036854775808", "8192p"})
+  @ValueSource(
+      strings = {"", "k", "1x", "-1", "1.5", "1,5g", "1ib", "1e3", "9223372036854775808", "8192p"})
   void whatHasAnotherFormOrIsTooLargeIsRefusedWithWhatWasSeen(String text) {
     assertThatThrownBy(() -> ByteSize.parse(text))
         .isInstanceOf(TrivetException.class)
