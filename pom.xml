@@ -65,6 +65,11 @@
     <trivet.warnings>-Werror</trivet.warnings>
     <!-- Flags that every JVM of ours runs with: the launcher has the same line. -->
     <trivet.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders</trivet.jvm.flags>
+
+    <!-- The default test tier. The profiles "quick" and "all" change these; see CONTRIBUTING.md. -->
+    <trivet.excluded.tags>long</trivet.excluded.tags>
+    <trivet.programs>1000</trivet.programs>
+    <simulation.count>1000</simulation.count>
   </properties>
 
   <dependencyManagement>
@@ -302,6 +307,11 @@
             <argLine>${trivet.jvm.flags} -Xmx1g</argLine>
             <!-- A third of the time a test waits: for an election, a lease's end, a disk. -->
             <forkCount>2</forkCount>
+            <excludedGroups>${trivet.excluded.tags}</excludedGroups>
+            <systemPropertyVariables>
+              <trivet.programs>${trivet.programs}</trivet.programs>
+              <simulation.count>${simulation.count}</simulation.count>
+            </systemPropertyVariables>
             <properties>
               <!-- What stands still fails, and says what each thread waited for. -->
               <configurationParameters>
@@ -401,4 +411,86 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>quick</id>
+      <properties>
+        <trivet.excluded.tags>long,process</trivet.excluded.tags>
+        <trivet.programs>100</trivet.programs>
+        <simulation.count>100</simulation.count>
+        <!-- No AOT training: only child processes use the cache. -->
+        <exec.skip>true</exec.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <!-- Surefire's own default: nested classes. -->
+                <exclude>**/*$*</exclude>
+                <!-- Tests that start nodes or mounts as processes. -->
+                <exclude>dev/trivet/conformance/**</exclude>
+                <exclude>dev/trivet/demo/**</exclude>
+                <exclude>dev/trivet/jetcd/**</exclude>
+                <exclude>dev/trivet/local/**</exclude>
+                <exclude>dev/trivet/upgrade/**</exclude>
+                <exclude>dev/trivet/chaos/DescendantsTest.java</exclude>
+                <exclude>dev/trivet/chaos/environment/ShimTest.java</exclude>
+                <exclude>dev/trivet/chaos/fault/PowerFaultsTest.java</exclude>
+                <exclude>dev/trivet/chaos/workload/BankTest.java</exclude>
+                <exclude>dev/trivet/launch/ServeConfigTest.java</exclude>
+                <exclude>dev/trivet/logs/JdkLoggerTest.java</exclude>
+                <!-- Tests that run etcd or a foreign client. -->
+                <exclude>dev/trivet/api/**/*BesideEtcdTest.java</exclude>
+                <exclude>dev/trivet/api/etcd/Etcdctl*Test.java</exclude>
+                <exclude>dev/trivet/api/etcd/PythonEtcd3Test.java</exclude>
+                <exclude>dev/trivet/api/etcd/SnapshotTest.java</exclude>
+                <exclude>dev/trivet/bench/churn/ChurnBenchTest.java</exclude>
+                <exclude>dev/trivet/bench/wire/WireConnectionTest.java</exclude>
+                <exclude>dev/trivet/cli/BenchCommandsTest.java</exclude>
+                <exclude>dev/trivet/cli/CliTest.java</exclude>
+                <exclude>dev/trivet/cli/ReceivedTest.java</exclude>
+                <exclude>dev/trivet/cli/UsersOfEtcdTest.java</exclude>
+                <exclude>dev/trivet/client/ClosingTest.java</exclude>
+                <exclude>dev/trivet/client/KeysTest.java</exclude>
+                <exclude>dev/trivet/client/LeasesTest.java</exclude>
+                <exclude>dev/trivet/client/WatchTest.java</exclude>
+                <exclude>dev/trivet/locks/LocksTest.java</exclude>
+                <!-- Tests that run openssl. -->
+                <exclude>dev/trivet/api/auth/JwtTest.java</exclude>
+                <exclude>dev/trivet/api/auth/SignedTokensTest.java</exclude>
+                <exclude>dev/trivet/api/auth/TokenKindTest.java</exclude>
+                <exclude>dev/trivet/launch/BannerTest.java</exclude>
+                <exclude>dev/trivet/node/CertificateUsersTest.java</exclude>
+                <exclude>dev/trivet/node/TlsTest.java</exclude>
+                <exclude>dev/trivet/peer/tls/CertificatesTest.java</exclude>
+                <!-- Tests that mount a file system. -->
+                <exclude>dev/trivet/mount/kernel/FuseConnectionTest.java</exclude>
+                <!-- In-process tests that spend most of their time waiting for elections and timeouts. -->
+                <exclude>dev/trivet/api/etcd/MinorityTest.java</exclude>
+                <exclude>dev/trivet/node/SpaceTest.java</exclude>
+                <exclude>dev/trivet/replicate/DurabilityTest.java</exclude>
+                <exclude>dev/trivet/replicate/LearnerTimerTest.java</exclude>
+                <exclude>dev/trivet/replicate/MembershipTest.java</exclude>
+                <exclude>dev/trivet/replicate/SnapshotTest.java</exclude>
+                <exclude>dev/trivet/replicate/StaleReadTest.java</exclude>
+                <exclude>dev/trivet/replicate/TornTailTest.java</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>all</id>
+      <properties>
+        <trivet.excluded.tags/>
+        <trivet.programs>10000</trivet.programs>
+        <simulation.count>10000</simulation.count>
+      </properties>
+    </profile>
+  </profiles>
 </project>

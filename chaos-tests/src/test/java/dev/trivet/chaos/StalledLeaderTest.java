@@ -30,12 +30,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes whose disks stand still without an error: one of them, or all. */
 @Timeout(300)
+@Tag("long")
 final class StalledLeaderTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 

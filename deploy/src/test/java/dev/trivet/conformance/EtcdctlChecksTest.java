@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * things too is fast enough is not asked.
  */
 @Timeout(value = 420, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("long")
 final class EtcdctlChecksTest {
   private static final Duration READY = Duration.ofMinutes(3);
   private static final long PATIENCE_SECONDS = 180;

@@ -22,12 +22,14 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The leader's wall clock is set forward and back by an hour while its cluster is at work. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("long")
 final class ClockJumpTest {
   private static final Duration READY = Duration.ofMinutes(2);
   private static final Duration PATIENCE = Duration.ofSeconds(30);

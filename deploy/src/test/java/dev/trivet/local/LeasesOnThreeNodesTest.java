@@ -32,12 +32,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Leases while their leader is stopped for longer than they live, and while it is killed. */
 @Timeout(300)
+@Tag("long")
 final class LeasesOnThreeNodesTest {
   private static final int TTL_SECONDS = 8;
   private static final int ATTENDED = 4;

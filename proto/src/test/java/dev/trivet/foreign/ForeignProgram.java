@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Assumptions;
  * A program that a package brings. Where it is not installed, the tests that need it are skipped
  * and say what to install; where the environment variable {@code CI} is set they fail if Debian has
  * it, so that a check that is meant to be whole cannot leave them out in silence. What Debian does
- * not have is left out there, too: {@code .ci/run} installs it or says that it could not.
+ * not have is left out there, too; CONTRIBUTING.md says how to install it.
  */
 public enum ForeignProgram {
   CURL("curl", "curl"),

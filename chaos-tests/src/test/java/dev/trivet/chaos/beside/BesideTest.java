@@ -6,10 +6,12 @@ import dev.trivet.foreign.ForeignProgram;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes of both systems, for a second each. */
+@Tag("long")
 final class BesideTest {
   @TempDir private Path folder;
 
