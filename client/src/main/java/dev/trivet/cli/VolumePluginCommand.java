@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
     description = "Serve volumes to this server's Docker engine, until stopped. Needs root.",
     footer = {
       "The engine calls the driver by the socket's name: trivet. A volume's option is quota, as in",
-      "docker volume create -d trivet --opt quota=1g NAME"
+      "docker volume create -d trivet --opt quota=1g NAME (size=1g means the same)"
     })
 final class VolumePluginCommand implements Callable<Integer> {
   @Mixin private final Connection connection = new Connection();

@@ -14,6 +14,9 @@ import java.util.Map;
 record DriverOptions(long quotaBytes) {
   private static final String QUOTA = "quota";
 
+  /** The name that other drivers use for the quota. */
+  private static final String SIZE = "size";
+
   /**
    * Reads the options.
    *
@@ -21,16 +24,25 @@ record DriverOptions(long quotaBytes) {
    */
   static DriverOptions of(Struct options) {
     long quotaBytes = 0;
+    boolean isGiven = false;
     for (Map.Entry<String, Value> option : options.getFieldsMap().entrySet()) {
-      if (!option.getKey().equals(QUOTA)) {
+      if (!option.getKey().equals(QUOTA) && !option.getKey().equals(SIZE)) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "unknown option '"
                 + option.getKey()
                 + "': the only one is "
                 + QUOTA
-                + ", as 500m or 1g");
+                + " (or "
+                + SIZE
+                + "), as 500m or 1g");
       }
-      quotaBytes = ByteSize.parse(option.getValue().getStringValue());
+      long bytes = ByteSize.parse(option.getValue().getStringValue());
+      if (isGiven && bytes != quotaBytes) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "the options quota and size mean the same but have different values: give only one");
+      }
+      quotaBytes = bytes;
+      isGiven = true;
     }
     return new DriverOptions(quotaBytes);
   }

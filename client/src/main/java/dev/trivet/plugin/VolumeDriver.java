@@ -3,12 +3,12 @@ package dev.trivet.plugin;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import dev.trivet.client.Volumes;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -30,12 +30,12 @@ final class VolumeDriver {
   /** The engine's own rule; it also keeps a name inside its directory. */
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
 
-  private final Volumes volumes;
+  private final VolumeCatalog volumes;
   private final LiveMounts mounts;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
   private final Semaphore calls = new Semaphore(MOST_CALLS);
 
-  VolumeDriver(Volumes volumes, LiveMounts mounts) {
+  VolumeDriver(VolumeCatalog volumes, LiveMounts mounts) {
     this.volumes = volumes;
     this.mounts = mounts;
   }
@@ -82,12 +82,10 @@ final class VolumeDriver {
             request.getFieldsOrDefault("Opts", Value.getDefaultInstance()).getStructValue());
     VolumeRecord volume =
         within(
-            deadline,
-            "creating volume " + name,
-            () -> volumes.create(name, options.quotaBytes(), true));
+            deadline, "creating volume " + name, () -> volumes.create(name, options.quotaBytes()));
     if (options.quotaBytes() != 0 && volume.getQuotaBytes() != options.quotaBytes()) {
       throw ErrorCode.VOLUME_EXISTS.exception(
-          "volume %s exists with a quota of %d bytes, %d were asked for: a quota cannot be changed"
+          "volume %s exists with a quota of %d bytes, %d were asked for: see 'trivet volume update'"
               .formatted(name, volume.getQuotaBytes(), options.quotaBytes()));
     }
     return done();
@@ -99,13 +97,7 @@ final class VolumeDriver {
         deadline,
         "deleting volume " + name,
         () -> {
-          try {
-            volumes.delete(name);
-          } catch (TrivetException e) {
-            if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
-              throw e;
-            }
-          }
+          volumes.delete(name);
           return done();
         });
   }
@@ -119,7 +111,11 @@ final class VolumeDriver {
     return done();
   }
 
-  /** Of a volume that is mounted here something is known even while the cluster is silent. */
+  /**
+   * Docker takes any error for "no such volume" and may then create an empty local volume of that
+   * name. So a known volume is reported even if the cluster is silent or denies access; Mount fails
+   * then. Unknown names must fail, because Docker also asks for those of new local volumes.
+   */
   private Struct get(String name, CallDeadline deadline) {
     String state = mounts.stateOf(name);
     Struct.Builder status = Struct.newBuilder();
@@ -136,7 +132,9 @@ final class VolumeDriver {
           .putFields("quota_bytes", text(Long.toString(record.getQuotaBytes())))
           .putFields("mounted", text(record.getSessionId() == 0 ? "nowhere" : "on a server"));
     } catch (TrivetException e) {
-      if (state == null || e.code() == ErrorCode.VOLUME_NOT_FOUND) {
+      boolean exists =
+          state != null || volumes.isKnown(name) || e.code() == ErrorCode.PERMISSION_DENIED;
+      if (!exists || e.code() == ErrorCode.VOLUME_NOT_FOUND) {
         throw e;
       }
       status.putFields("cluster", text(String.valueOf(e.getMessage())));
@@ -149,14 +147,30 @@ final class VolumeDriver {
 
   private Struct list(CallDeadline deadline) {
     ListValue.Builder all = ListValue.newBuilder();
-    for (VolumeRecord volume : within(deadline, "listing the volumes", volumes::list)) {
+    for (String name : listedOrKnown(deadline)) {
       all.addValues(
           object(
               Struct.newBuilder()
-                  .putFields("Name", text(volume.getName()))
-                  .putFields("Mountpoint", text(mounts.directoryOf(volume.getName())))));
+                  .putFields("Name", text(name))
+                  .putFields("Mountpoint", text(mounts.directoryOf(name)))));
     }
     return done("Volumes", list(all));
+  }
+
+  private List<String> listedOrKnown(CallDeadline deadline) {
+    try {
+      return within(deadline, "listing the volumes", volumes::list);
+    } catch (TrivetException e) {
+      List<String> known = volumes.knownNames();
+      if (known.isEmpty()) {
+        throw e;
+      }
+      return known;
+    }
+  }
+
+  static boolean isValidName(String name) {
+    return NAME.matcher(name).matches();
   }
 
   private <T> T within(CallDeadline deadline, String what, Supplier<T> task) {
@@ -171,7 +185,7 @@ final class VolumeDriver {
 
   private static String name(Struct request) {
     String name = field(request, "Name");
-    if (!NAME.matcher(name).matches()) {
+    if (!isValidName(name)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "volume name '" + name + "' is not of the form " + NAME);
     }

@@ -29,10 +29,12 @@ public final class VolumePlugin implements AutoCloseable {
   public static final int STOP_SECONDS = USE_SECONDS + CLOSE_SECONDS + 15;
 
   private final TrivetClient client;
+  private final VolumeCatalog catalog;
   private final LiveMounts mounts;
   private final PluginSocket socket;
 
-  VolumePlugin(TrivetClient client, LiveMounts mounts, PluginSocket socket) {
+  VolumePlugin(TrivetClient client, VolumeCatalog catalog, LiveMounts mounts, PluginSocket socket) {
+    this.catalog = catalog;
     this.client = client;
     this.mounts = mounts;
     this.socket = socket;
@@ -43,7 +45,8 @@ public final class VolumePlugin implements AutoCloseable {
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if another process serves the socket
    * @param socket where the engine looks: {@code /run/docker/plugins/NAME.sock}
-   * @param root the folder in which volumes are mounted; its mounts must be seen by the engine
+   * @param root the folder in which volumes are mounted; its mounts must be seen by the engine. It
+   *     also holds the known volume names, so it should survive a reboot
    * @param client of the cluster; closed with the plugin, also when this fails
    */
   public static VolumePlugin start(Path socket, Path root, TrivetClient client) throws IOException {
@@ -52,8 +55,14 @@ public final class VolumePlugin implements AutoCloseable {
       PluginSocket.requireUnserved(socket);
       KernelMounts.detachBelow(directory);
       LiveMounts mounts = new LiveMounts(new KernelMounts(client, holder()), directory, GRACE);
-      VolumeDriver driver = new VolumeDriver(client.volumes(), mounts);
-      return new VolumePlugin(client, mounts, PluginSocket.serve(socket, driver));
+      VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory);
+      try {
+        VolumeDriver driver = new VolumeDriver(catalog, mounts);
+        return new VolumePlugin(client, catalog, mounts, PluginSocket.serve(socket, driver));
+      } catch (IOException | RuntimeException e) {
+        catalog.close();
+        throw e;
+      }
     } catch (IOException | RuntimeException e) {
       client.close();
       throw e;
@@ -75,6 +84,7 @@ public final class VolumePlugin implements AutoCloseable {
     mounts.awaitUnused(Duration.ofSeconds(USE_SECONDS));
     mounts.closeAll(Duration.ofSeconds(CLOSE_SECONDS));
     socket.close();
+    catalog.close();
     client.close();
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The table of mounts, over an opener whose time and mood the test chooses. */
 final class LiveMountsTest {
@@ -60,11 +61,12 @@ final class LiveMountsTest {
   }
 
   @Test
-  void anEngineThatStartedAnewUnmountsOnceHoweverOftenTheLastOneMounted() {
+  void anEngineThatStartedAnewUnmountsOnceHoweverOftenTheLastOneMounted(@TempDir Path directory) {
     mayOpen.release();
     mayClose.release();
-    try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"))) {
-      VolumeDriver driver = new VolumeDriver(client.volumes(), mounts);
+    try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"));
+        VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory)) {
+      VolumeDriver driver = new VolumeDriver(catalog, mounts);
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 

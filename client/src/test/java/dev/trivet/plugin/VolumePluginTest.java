@@ -101,9 +101,9 @@ final class VolumePluginTest {
   @Test
   void anUnknownOptionIsRefusedByName() throws IOException {
     String error =
-        engine.error("/VolumeDriver.Create", "{\"Name\":\"v1\",\"Opts\":{\"size\":\"1g\"}}");
+        engine.error("/VolumeDriver.Create", "{\"Name\":\"v1\",\"Opts\":{\"color\":\"1g\"}}");
 
-    assertThat(error).contains("'size'").contains("quota");
+    assertThat(error).contains("'color'").contains("quota");
   }
 
   @Test
@@ -150,8 +150,9 @@ final class VolumePluginTest {
     Path path = folder.resolve("plugins/busy.sock");
     TrivetClient client = connect();
     LiveMounts mounts = new LiveMounts((_, _) -> new NoMount(), folder, Duration.ofMinutes(1));
-    VolumeDriver driver = new VolumeDriver(client.volumes(), mounts);
-    VolumePlugin busy = new VolumePlugin(client, mounts, PluginSocket.serve(path, driver));
+    VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), folder);
+    VolumeDriver driver = new VolumeDriver(catalog, mounts);
+    VolumePlugin busy = new VolumePlugin(client, catalog, mounts, PluginSocket.serve(path, driver));
     try (EngineConnection caller = new EngineConnection(path)) {
       assertThat(caller.error("/VolumeDriver.Mount", VOLUME)).isEmpty();
 

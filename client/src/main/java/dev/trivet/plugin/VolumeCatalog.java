@@ -1,0 +1,135 @@
+package dev.trivet.plugin;
+
+import dev.trivet.client.Volumes;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.log.VolumeRecord;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The cluster's volumes as the driver sees them. Every response updates the {@link KnownVolumes},
+ * and so does a background refresh, because a container may be moved to this server with a volume
+ * that Docker has never asked for here. Methods block and throw what {@link Volumes} throws.
+ */
+final class VolumeCatalog implements AutoCloseable {
+  /** No volume name begins with a dot, so this is never a mount point. */
+  private static final String FILE = ".known-volumes";
+
+  private static final Duration REFRESH = Duration.ofSeconds(5);
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeCatalog.class);
+
+  private final Volumes volumes;
+  private final KnownVolumes known;
+  private final Thread refresher;
+
+  private VolumeCatalog(Volumes volumes, KnownVolumes known) {
+    this.volumes = volumes;
+    this.known = known;
+    this.refresher = Thread.ofVirtual().name("trivet-volume-names").unstarted(this::keepFresh);
+  }
+
+  /**
+   * Loads the saved names and starts the refresh.
+   *
+   * @param directory outlives the driver's container and a reboot
+   */
+  static VolumeCatalog start(Volumes volumes, Path directory) {
+    VolumeCatalog catalog = new VolumeCatalog(volumes, KnownVolumes.load(directory.resolve(FILE)));
+    catalog.refresher.start();
+    return catalog;
+  }
+
+  /** Whether the volume existed when the cluster last responded. Does not block. */
+  boolean isKnown(String name) {
+    return known.contains(name);
+  }
+
+  /** The names for which {@link #isKnown} is true. */
+  List<String> knownNames() {
+    return known.names();
+  }
+
+  /** Creates the volume, or returns the one that exists. */
+  VolumeRecord create(String name, long quotaBytes) {
+    VolumeRecord volume = volumes.create(name, quotaBytes, true);
+    known.add(name);
+    return volume;
+  }
+
+  /** Deletes the volume if it exists. */
+  void delete(String name) {
+    try {
+      volumes.delete(name);
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
+        throw e;
+      }
+    }
+    known.remove(name);
+  }
+
+  VolumeRecord get(String name) {
+    try {
+      VolumeRecord volume = volumes.get(name);
+      known.add(name);
+      return volume;
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.VOLUME_NOT_FOUND) {
+        known.remove(name);
+      } else if (e.code() == ErrorCode.PERMISSION_DENIED) {
+        // The cluster checks access only to a volume that exists.
+        known.add(name);
+      }
+      throw e;
+    }
+  }
+
+  /** The names of the volumes that the driver's user may read. */
+  List<String> list() {
+    List<String> names = volumes.list().stream().map(VolumeRecord::getName).toList();
+    names.forEach(known::add);
+    return names;
+  }
+
+  private void keepFresh() {
+    try {
+      while (true) {
+        try {
+          refresh();
+        } catch (TrivetException e) {
+          LOG.debug("cannot refresh the volume names: {}", e.getMessage());
+        }
+        Thread.sleep(REFRESH);
+      }
+    } catch (InterruptedException _) {
+      // The catalog was closed.
+    }
+  }
+
+  /** A name that is missing from the list may be newer than the list, or another user's. */
+  private void refresh() {
+    Set<String> unlisted = new HashSet<>(known.names());
+    list().forEach(unlisted::remove);
+    for (String name : unlisted) {
+      try {
+        var _ = get(name);
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.VOLUME_NOT_FOUND && e.code() != ErrorCode.PERMISSION_DENIED) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    refresher.interrupt();
+    known.close();
+  }
+}
