@@ -46,13 +46,14 @@ final class BlobCommand {
       buckets.forEach(bucket -> output.line(bucket.getName()));
       return;
     }
-    Table table = new Table("BUCKET", "BLOBS", "BYTES", "CREATED");
+    Table table = new Table("BUCKET", "BLOBS", "BYTES", "CREATED", "OWNER");
     for (BucketRecord bucket : buckets) {
       table.row(
           bucket.getName(),
           bucket.getObjectCount(),
           bucket.getSizeBytes(),
-          Instant.ofEpochMilli(bucket.getCreatedMillis()));
+          Instant.ofEpochMilli(bucket.getCreatedMillis()),
+          bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
     }
     table.print(output);
   }
@@ -129,6 +130,22 @@ final class BlobCommand {
     try (TrivetClient client = connection.connect()) {
       client.blobs().deleteBucket(bucket);
       output.done("removed bucket " + bucket);
+      return 0;
+    }
+  }
+
+  @Command(name = "chown", description = "Assign a bucket to a user. Needs the root role.")
+  int changeOwner(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Parameters(paramLabel = "BUCKET", description = "The bucket.") String bucket,
+      @Parameters(
+              paramLabel = "USER",
+              description = "The new owner; '' opens the bucket to every user.")
+          String owner) {
+    try (TrivetClient client = connection.connect()) {
+      client.blobs().setBucketOwner(bucket, owner);
+      output.done("updated bucket " + bucket);
       return 0;
     }
   }

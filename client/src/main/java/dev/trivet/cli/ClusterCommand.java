@@ -13,7 +13,12 @@ import picocli.CommandLine.Parameters;
     name = "cluster",
     description = "Look at the members and change them.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {ClusterStatusCommand.class, ClusterAddCommand.class})
+    subcommands = {
+      ClusterStatusCommand.class,
+      ClusterAddCommand.class,
+      ClusterSetCommand.class,
+      ClusterFinalizeCommand.class
+    })
 final class ClusterCommand {
   private static final String NAME = "NAME";
 

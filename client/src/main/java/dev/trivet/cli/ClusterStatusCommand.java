@@ -92,19 +92,21 @@ final class ClusterStatusCommand implements Callable<Integer> {
 
   private void printTable(ClusterStatusResponse status) {
     output.line(
-        "cluster %s, leader %s, term %d, committed %d, revision %d (says %s)"
+        "cluster %s, leader %s, term %d, committed %d, revision %d, feature level %d (says %s)"
             .formatted(
                 status.getClusterId(),
                 status.getLeader().isEmpty() ? "unknown" : status.getLeader(),
                 status.getTerm(),
                 status.getCommittedIndex(),
                 status.getRevision(),
+                status.getFeatureLevel(),
                 status.getAnsweringMember()));
     printMembers(status.getMembersList(), output);
   }
 
   static void printMembers(List<MemberStatus> members, Output output) {
-    Table table = new Table("MEMBER", "ROLE", "STATE", "APPLIED", "MISSING", "CLIENT");
+    Table table =
+        new Table("MEMBER", "ROLE", "STATE", "APPLIED", "MISSING", "CLIENT", "VERSION", "LEVEL");
     for (MemberStatus member : members) {
       boolean isKnown = member.getIsReachable();
       table.row(
@@ -113,7 +115,9 @@ final class ClusterStatusCommand implements Callable<Integer> {
           !isKnown ? "UNREACHABLE" : member.getIsLeader() ? "leader" : "up",
           isKnown ? member.getAppliedIndex() : "-",
           isKnown ? member.getMissingExtents() : "-",
-          member.getClientAddress());
+          member.getClientAddress(),
+          member.getVersion().isEmpty() ? "-" : member.getVersion(),
+          isKnown ? member.getMaxFeatureLevel() : "-");
     }
     table.print(output);
   }

@@ -94,4 +94,14 @@ final class Attempts {
   <Q, A> A writeOnce(MethodDescriptor<Q, A> method, Q request) {
     return Waiting.on(startNumbered(method, request));
   }
+
+  /** For a write that may be retried only while it is certain that it was not applied. */
+  <Q, A> A write(MethodDescriptor<Q, A> method, Q request) {
+    return Waiting.on(startWrite(method, request));
+  }
+
+  /** For a write that does no harm when it is applied twice. */
+  <Q, A> A writeIdempotent(MethodDescriptor<Q, A> method, Q request) {
+    return Waiting.on(startRepeatableWrite(method, request));
+  }
 }

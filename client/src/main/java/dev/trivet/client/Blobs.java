@@ -10,15 +10,18 @@ import dev.trivet.proto.api.HeadBlobRequest;
 import dev.trivet.proto.api.ListBlobsRequest;
 import dev.trivet.proto.api.ListBlobsResponse;
 import dev.trivet.proto.api.ListBucketsRequest;
+import dev.trivet.proto.api.ListBucketsResponse;
 import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.SetBucketOwner;
 import io.grpc.Channel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -79,11 +82,26 @@ public final class Blobs {
         DeleteBucketRequest.newBuilder().setBucket(bucket).build());
   }
 
-  /** Every bucket, by name. */
+  /** Assigns a bucket to a user, or to none if the owner is empty. Needs the root role. */
+  public void setBucketOwner(String bucket, String owner) {
+    attempts.writeIdempotent(
+        BlobsGrpc.getSetBucketOwnerMethod(),
+        SetBucketOwner.newBuilder().setBucket(bucket).setOwner(owner).build());
+  }
+
+  /** Every bucket that the caller may read, by name. */
   public List<BucketRecord> buckets() {
-    return attempts
-        .read(BlobsGrpc.getListBucketsMethod(), ListBucketsRequest.getDefaultInstance())
-        .getBucketsList();
+    List<BucketRecord> buckets = new ArrayList<>();
+    ListBucketsResponse page;
+    do {
+      String after = buckets.isEmpty() ? "" : buckets.getLast().getName();
+      page =
+          attempts.read(
+              BlobsGrpc.getListBucketsMethod(),
+              ListBucketsRequest.newBuilder().setStartAfter(after).build());
+      buckets.addAll(page.getBucketsList());
+    } while (page.getMore());
+    return List.copyOf(buckets);
   }
 
   /**

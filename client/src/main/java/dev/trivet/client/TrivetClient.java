@@ -48,6 +48,8 @@ public final class TrivetClient implements AutoCloseable {
   private final Blobs blobs;
   private final Volumes volumes;
   private final Cluster cluster;
+  private final Access access;
+  private final ReplicatedSettings settings;
 
   private TrivetClient(ManagedChannel connection, Duration deadline, Login login) {
     this.connection = connection;
@@ -79,6 +81,8 @@ public final class TrivetClient implements AutoCloseable {
     this.blobs = new Blobs(wire, deadline);
     this.volumes = new Volumes(wire, deadline);
     this.cluster = new Cluster(wire, deadline);
+    this.access = new Access(wire, deadline);
+    this.settings = new ReplicatedSettings(wire, deadline);
   }
 
   /**
@@ -240,7 +244,17 @@ public final class TrivetClient implements AutoCloseable {
     return blobs;
   }
 
-  /** Volumes, as far as one does not look into them. */
+  /** Returns the API for users, roles and permissions. */
+  public Access access() {
+    return access;
+  }
+
+  /** Returns the API for the feature level and the replicated settings. */
+  public ReplicatedSettings settings() {
+    return settings;
+  }
+
+  /** Returns the API to create, list and delete volumes. Files are accessed through a mount. */
   public Volumes volumes() {
     return volumes;
   }

@@ -3,9 +3,15 @@ package dev.trivet.client;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.DeleteVolumeRequest;
+import dev.trivet.proto.api.DeleteVolumeResponse;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.ListVolumesRequest;
+import dev.trivet.proto.api.ListVolumesResponse;
 import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.log.PurgeTrash;
+import dev.trivet.proto.log.TrashSummary;
+import dev.trivet.proto.log.UndeleteVolume;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import java.time.Duration;
 import java.util.List;
@@ -29,10 +35,7 @@ public final class Volumes {
    * @throws dev.trivet.errors.TrivetException VOLUME_EXISTS if there is one and that is no success
    */
   public VolumeRecord create(String name, long quotaBytes, boolean ifAbsent) {
-    if (quotaBytes < 0) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "the quota is " + quotaBytes + " bytes, at least 0 is needed (0: no limit)");
-    }
+    requireQuota(quotaBytes);
     return attempts
         .writeOnce(
             VolumesGrpc.getCreateVolumeMethod(),
@@ -44,15 +47,65 @@ public final class Volumes {
         .getVolume();
   }
 
+  private static void requireQuota(long quotaBytes) {
+    if (quotaBytes < 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the quota is " + quotaBytes + " bytes, at least 0 is needed (0: no limit)");
+    }
+  }
+
   /**
-   * Deletes a volume with all that is in it.
+   * Changes the quota or the owner of a volume, also while it is mounted.
+   *
+   * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the volume already uses more than
+   *     the quota; PERMISSION_DENIED for a change of the owner without the root role
+   */
+  public VolumeRecord update(UpdateVolume change) {
+    requireQuota(change.getQuotaBytes());
+    return attempts.writeIdempotent(VolumesGrpc.getUpdateVolumeMethod(), change).getVolume();
+  }
+
+  /**
+   * Removes a volume; its name is free at once. It stays in the trash for the cluster's retention.
    *
    * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE while it is mounted
    */
   public void delete(String name) {
-    attempts.writeOnce(
+    var _ = delete(name, false);
+  }
+
+  /**
+   * Like {@link #delete(String)}.
+   *
+   * @param purge destroy the volume at once instead of moving it to the trash
+   */
+  public DeleteVolumeResponse delete(String name, boolean purge) {
+    return attempts.writeOnce(
         VolumesGrpc.getDeleteVolumeMethod(),
-        DeleteVolumeRequest.newBuilder().setName(name).build());
+        DeleteVolumeRequest.newBuilder().setName(name).setPurge(purge).build());
+  }
+
+  /** The volumes in the trash, in the order of their removal. */
+  public List<VolumeRecord> trash() {
+    ListVolumesResponse response =
+        attempts.read(
+            VolumesGrpc.getListVolumesMethod(),
+            ListVolumesRequest.newBuilder().setTrash(true).build());
+    return response.getIsTrash() ? response.getVolumesList() : List.of();
+  }
+
+  /**
+   * Takes a volume out of the trash.
+   *
+   * @throws dev.trivet.errors.TrivetException VOLUME_NOT_FOUND; VOLUME_EXISTS if the name is taken
+   */
+  public VolumeRecord undelete(UndeleteVolume request) {
+    return attempts.writeOnce(VolumesGrpc.getUndeleteVolumeMethod(), request).getVolume();
+  }
+
+  /** Destroys volumes in the trash and returns what they held. */
+  public TrashSummary purge(PurgeTrash request) {
+    return attempts.writeOnce(VolumesGrpc.getPurgeTrashMethod(), request);
   }
 
   /**

@@ -31,6 +31,7 @@ public final class NodeChecks {
   public static List<Check> of(List<String> endpoints, Function<String, TrivetClient> connect)
       throws InterruptedException {
     List<Check> checks = new ArrayList<>();
+    List<Check> ofClusters = new ArrayList<>();
     Set<String> clusters = new HashSet<>();
     Set<String> versions = new HashSet<>();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -38,17 +39,23 @@ public final class NodeChecks {
       for (String endpoint : endpoints) {
         questions.add(() -> ask(endpoint, connect));
       }
-      for (Future<Answer> future : executor.invokeAll(questions)) {
-        Answer answer = future.get();
+      List<Future<Answer>> answers = executor.invokeAll(questions);
+      for (int i = 0; i < answers.size(); i++) {
+        Answer answer = answers.get(i).get();
         checks.addAll(answer.checks);
         if (answer.isGiven()) {
-          clusters.add(answer.status.getClusterId());
+          if (clusters.add(answer.status.getClusterId())) {
+            try (TrivetClient client = connect.apply(endpoints.get(i))) {
+              ofClusters.addAll(ClusterChecks.of(answer.status, client));
+            }
+          }
           versions.add(answer.status.getVersion());
         }
       }
     } catch (ExecutionException e) {
       throw ErrorCode.INTERNAL.exception("a check ended badly: " + e.getCause(), e);
     }
+    checks.addAll(ofClusters);
     if (clusters.size() > 1) {
       checks.add(
           Check.fail(

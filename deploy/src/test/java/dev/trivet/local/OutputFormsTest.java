@@ -9,6 +9,7 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.locks.Election;
 import dev.trivet.locks.Leading;
 import java.io.PrintWriter;
@@ -94,6 +95,33 @@ final class OutputFormsTest {
           Use.of("volume create", "form-@", "form-[0-9]+\n"),
           Use.of("volume ls", "", "(?s).*kept\n.*"),
           Use.after("volume create gone-@", "volume rm", "gone-@", ""),
+          Use.of("volume update", "kept --quota 1g", "kept\n"),
+          Use.after(
+              "volume create back-@;volume rm back-@",
+              "volume undelete",
+              "back-@",
+              "back-[0-9]+\n"),
+          Use.after("volume create old-@;volume rm old-@", "volume purge", "old-@", "1\n"),
+          Use.after("user add o@:p", "blob chown", "forms o@", ""),
+          Use.of("user add", "a@:p", ""),
+          Use.after("user add p@:p", "user passwd", "p@:q", ""),
+          Use.after("user add r@:p", "user rm", "r@", ""),
+          Use.after("user add l@:p", "user ls", "", "(\\w+\n)+"),
+          Use.after("user add g@:p;user grant-role g@ root", "user get", "g@", "root\n"),
+          Use.after("user add h@:p", "user grant-role", "h@ root", ""),
+          Use.after("user add i@:p;user grant-role i@ root", "user revoke-role", "i@ root", ""),
+          Use.of("role add", "a@", ""),
+          Use.after("role add r@", "role rm", "r@", ""),
+          Use.after("role add l@", "role ls", "", "(\\w+\n)+"),
+          Use.after("role add g@;role grant g@ read key k", "role get", "g@", "read key 'k'\n"),
+          Use.after("role add h@", "role grant", "h@ read volume v", ""),
+          Use.after("role add i@;role grant i@ read bucket b", "role revoke", "i@ bucket b", ""),
+          Use.refused("auth enable", "", ErrorCode.ROOT_USER_NOT_FOUND.exitCode()),
+          Use.of("auth disable", "", ""),
+          Use.of("auth status", "", "off\n"),
+          Use.of(
+              "cluster set", "storage-access owner", "storage-access owner\ntrash-retention 24h\n"),
+          Use.of("cluster finalize-upgrade", "", "[1-9][0-9]*\n"),
           Use.of("snapshot save", "FILE-@", "[0-9]+\n"),
           Use.of("snapshot verify", "SNAPSHOT", "[0-9]+\n"),
           Use.refused("snapshot restore", "SNAPSHOT", 6),

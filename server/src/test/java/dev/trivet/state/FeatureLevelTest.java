@@ -1,0 +1,219 @@
+package dev.trivet.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.proto.files.ExtentRange;
+import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.Slice;
+import dev.trivet.proto.files.Write;
+import dev.trivet.proto.log.CloseSession;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.CreateVolume;
+import dev.trivet.proto.log.DeleteVolume;
+import dev.trivet.proto.log.ExpireDue;
+import dev.trivet.proto.log.MutateVolume;
+import dev.trivet.proto.log.OpenSession;
+import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.TakeLeadership;
+import dev.trivet.proto.log.UndeleteVolume;
+import dev.trivet.proto.log.UpdateVolume;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.volumes.Trash;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.store.Cursor;
+import dev.trivet.store.LogPosition;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
+import dev.trivet.store.Store;
+import dev.trivet.store.StoreOptions;
+import dev.trivet.store.Table;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The rules that begin at feature level 1, and that level 0 keeps the released ones. */
+final class FeatureLevelTest {
+  private static final long DAY_MILLIS = 24 * 3_600_000L;
+
+  private final Store store;
+  private final StateMachine machine;
+  private long nowMillis = 1_000;
+
+  FeatureLevelTest(@TempDir Path directory) {
+    store = Store.open(directory.resolve("store"), StoreOptions.DEFAULT);
+    machine = new StateMachine(store, _ -> true);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void atLevelZeroARemovedVolumeIsDestroyedAndNewCommandsChangeNothing() {
+    create("v");
+
+    assertThat(error(quota("v", 1 << 20))).isEqualTo("UPGRADE_NOT_FINALIZED");
+    assertThat(remove("v").hasDone()).isTrue();
+    assertThat(read(Trash::volumes)).isEmpty();
+    assertThat(format()).isEqualTo(3);
+  }
+
+  @Test
+  void theLevelNeverFallsAndRaisesTheStoreFormat() {
+    raise(1);
+    raise(0);
+
+    assertThat(machine.featureLevel()).isEqualTo(1);
+    assertThat(format()).isEqualTo(4);
+  }
+
+  @Test
+  void aLevelThatThisBuildLacksStopsTheNode() {
+    assertThatThrownBy(() -> raise(FeatureLevel.HIGHEST + 1))
+        .hasMessageContaining("supports levels up to");
+  }
+
+  @Test
+  void aRemovedVolumeKeepsItsFilesUntilItsRetentionEnds() {
+    raise(1);
+    apply(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
+    long session = mount("v");
+    write(session, 1);
+    apply(Command.newBuilder().setCloseSession(CloseSession.newBuilder().setSessionId(session)));
+    long id = remove("v").getVolume().getId();
+
+    expireAfter(DAY_MILLIS - 1);
+    assertThat(read(Trash::volumes)).extracting(VolumeRecord::getUsedBytes).containsExactly(1000L);
+    List<Slice> slices = read(rows -> VolumeQueries.slices(rows, id, 2, 0, 1000, 10));
+    assertThat(slices).hasSize(1);
+
+    expireAfter(1);
+    for (Table table : List.of(Table.VOLUME, Table.INODE, Table.SLICE, Table.DUE, Table.SWEEP)) {
+      try (ReadView view = store.view();
+          Cursor rows = view.scan(table, new byte[0], null)) {
+        assertThat(rows.next()).as("rows in %s", table).isFalse();
+      }
+    }
+    assertThat(read(Trash::volumes)).isEmpty();
+  }
+
+  @Test
+  void aRestoredVolumeDoesNotExpire() {
+    raise(1);
+    apply(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
+    create("v");
+    remove("v");
+    apply(Command.newBuilder().setUndeleteVolume(UndeleteVolume.newBuilder().setName("v")));
+
+    expireAfter(2 * DAY_MILLIS);
+
+    assertThat(read(VolumeQueries::volumes)).extracting(VolumeRecord::getName).containsExactly("v");
+  }
+
+  @Test
+  void aQuotaCannotBeSetBelowWhatTheVolumeUses() {
+    raise(1);
+    write(mount("v"), 1);
+
+    assertThat(error(quota("v", 1000))).isEqualTo("INVALID_ARGUMENT");
+    assertThat(quota("v", 1 << 20).getVolume().getQuotaBytes()).isEqualTo(1 << 20);
+  }
+
+  @Test
+  void aVolumeCannotReferToTheExtentOfAnother() {
+    raise(1);
+
+    assertThat(error(write(mount("a"), 7))).isEmpty();
+    assertThat(error(write(mount("b"), 7))).isEqualTo("PERMISSION_DENIED");
+  }
+
+  private void raise(int level) {
+    apply(FeatureLevel.raiseTo(level).toBuilder());
+  }
+
+  private Outcome create(String name) {
+    return apply(Command.newBuilder().setCreateVolume(CreateVolume.newBuilder().setName(name)));
+  }
+
+  private Outcome remove(String name) {
+    return apply(Command.newBuilder().setDeleteVolume(DeleteVolume.newBuilder().setName(name)));
+  }
+
+  private Outcome quota(String name, long bytes) {
+    return apply(
+        Command.newBuilder()
+            .setUpdateVolume(UpdateVolume.newBuilder().setName(name).setQuotaBytes(bytes)));
+  }
+
+  private long mount(String name) {
+    long id = create(name).getVolume().getId();
+    apply(
+        Command.newBuilder()
+            .setOpenSession(
+                OpenSession.newBuilder().setVolume(name).setSessionId(id).setTtlMillis(10_000)));
+    return id;
+  }
+
+  /** Creates a file, inode 2, of 1,000 bytes in an extent. */
+  private Outcome write(long session, int extent) {
+    ByteString id = ByteString.copyFrom(new ExtentId(extent, extent).toBytes());
+    MakeNode file =
+        MakeNode.newBuilder()
+            .setParent(1)
+            .setName(ByteString.copyFromUtf8("f"))
+            .setMode(0100644)
+            .build();
+    Slice slice =
+        Slice.newBuilder()
+            .setLength(1000)
+            .setExtent(ExtentRange.newBuilder().setExtentId(id))
+            .build();
+    return apply(
+        Command.newBuilder()
+            .setMutateVolume(
+                MutateVolume.newBuilder()
+                    .setSessionId(session)
+                    .setUploadBeganMillis(nowMillis)
+                    .addOperations(Operation.newBuilder().setMakeNode(file))
+                    .addOperations(
+                        Operation.newBuilder()
+                            .setWrite(Write.newBuilder().setInode(2).addSlices(slice)))));
+  }
+
+  private void expireAfter(long millis) {
+    nowMillis += millis;
+    apply(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(100)));
+  }
+
+  private Outcome apply(Command.Builder command) {
+    LogPosition next = new LogPosition(1, store.applied().index() + 1);
+    return machine.apply(next, nowMillis, List.of(command.build())).outcomes().getFirst();
+  }
+
+  private int format() {
+    try (ReadView view = store.view()) {
+      return Objects.requireNonNull(view.get(Table.LOCAL, "format".getBytes(UTF_8)))[0];
+    }
+  }
+
+  private <T> T read(Function<Rows, T> query) {
+    try (ReadView view = store.view()) {
+      return query.apply(view);
+    }
+  }
+
+  private static String error(Outcome outcome) {
+    return outcome.getRefusal().getCode();
+  }
+}
