@@ -36,6 +36,7 @@ import dev.trivet.api.health.HealthPages;
 import dev.trivet.api.health.Metrics;
 import dev.trivet.api.port.HttpHandler;
 import dev.trivet.api.port.Served;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.api.volumes.VolumesService;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.lessor.Lessor;
@@ -73,6 +74,7 @@ public final class ClientApi implements AutoCloseable {
   private final Served served;
   private final WatchService watches;
   private final Authentication authentication;
+  private final SpaceMonitor space;
 
   /**
    * What the API stands on; all of it belongs to the caller and outlives the API.
@@ -109,7 +111,9 @@ public final class ClientApi implements AutoCloseable {
       SteadyClock clock,
       InstantSource wallClock) {}
 
-  private ClientApi(Served served, WatchService watches, Authentication authentication) {
+  private ClientApi(
+      Served served, WatchService watches, Authentication authentication, SpaceMonitor space) {
+    this.space = space;
     this.authentication = authentication;
     this.served = served;
     this.watches = watches;
@@ -172,6 +176,11 @@ public final class ClientApi implements AutoCloseable {
             floors.quotaBytes(),
             guard);
     MemberReports reports = new MemberReports(floors.peers(), floors.self(), floors.report());
+    SpaceMonitor space =
+        new SpaceMonitor(
+            floors.report().disk(),
+            () -> reports.of(floors.peers().others()).values(),
+            floors.store());
     List<BindableService> services =
         List.of(
             keys,
@@ -182,15 +191,16 @@ public final class ClientApi implements AutoCloseable {
             cluster,
             maintenance,
             auth,
-            new BlobsService(log, floors.store(), floors.extents(), floors.clock(), guard),
+            new BlobsService(log, floors.store(), floors.extents(), space, floors.clock(), guard),
             new VolumesService(
                 log,
                 floors.store(),
                 floors.extents(),
+                space,
                 new SecureRandom(),
                 guard,
                 floors.featureLevel()),
-            admin(floors, log, reports, guard),
+            admin(floors, log, reports, space, guard),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), guard),
             new HealthStatusManager().getHealthService());
@@ -216,17 +226,19 @@ public final class ClientApi implements AutoCloseable {
         new Served(
             services, interceptors, handlers, JsonGateway.conversations(services, interceptors)),
         watches,
-        authentication);
+        authentication,
+        space);
   }
 
   private static AdminService admin(
-      Floors floors, CommandLog log, MemberReports reports, Guard guard) {
+      Floors floors, CommandLog log, MemberReports reports, SpaceMonitor space, Guard guard) {
     return new AdminService(
         log,
         floors.membership(),
         floors.store(),
         floors.extents(),
         reports,
+        space,
         new AdminService.About(
             floors.clusterId(), floors.self(), NodeReplies.version(), floors.wallClock()),
         guard);
@@ -242,5 +254,6 @@ public final class ClientApi implements AutoCloseable {
   public void close() {
     watches.close();
     authentication.close();
+    space.close();
   }
 }

@@ -38,6 +38,8 @@ final class ExtentCopier {
    *     {@code NO_SPACE}, {@code STOPPING}; {@code DATA_CORRUPT} when they will not either
    */
   void copy(ExtentId id, long size, long logTime) {
+    // A copy that cannot be finished would only take the free space from others for a while.
+    local.space().requireRoom(size);
     List<Source> sources = new ArrayList<>();
     List<Member> others = network.others();
     for (int i = 0; i < others.size(); i++) {

@@ -3,6 +3,8 @@ package dev.trivet.extents;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.PeerErrors;
+import dev.trivet.proto.peer.ExtentDiscardRequest;
+import dev.trivet.proto.peer.ExtentDiscardResponse;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentReadRequest;
 import dev.trivet.proto.peer.ExtentStatRequest;
@@ -86,6 +88,22 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
       return;
     }
     answer.onNext(found.build());
+    answer.onCompleted();
+  }
+
+  @Override
+  public void discard(ExtentDiscardRequest request, StreamObserver<ExtentDiscardResponse> answer) {
+    try {
+      local.delete(ExtentId.of(request.getId()));
+    } catch (IllegalArgumentException e) {
+      answer.onError(
+          PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));
+      return;
+    } catch (TrivetException e) {
+      answer.onError(PeerErrors.toStatus(e));
+      return;
+    }
+    answer.onNext(ExtentDiscardResponse.getDefaultInstance());
     answer.onCompleted();
   }
 

@@ -43,6 +43,12 @@ public interface ExtentStorage {
    */
   long missingCount();
 
+  /**
+   * Frees finished extents of a failed upload on all nodes, without waiting. The caller guarantees
+   * that no command refers to them or ever will. The sweeper finds the copies that this misses.
+   */
+  void discard(List<ExtentId> ids);
+
   /** Copies on this node that failed a check and are not healed yet. */
   long damagedCount();
 

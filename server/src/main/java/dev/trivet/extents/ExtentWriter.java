@@ -103,6 +103,7 @@ final class ExtentWriter implements AutoCloseable {
               + " at "
               + size);
     }
+    owner.space().requireRoom(length);
     bytes.copyTo(piece, 0);
     payload.update(piece, 0, length);
     sumBlocks(length);

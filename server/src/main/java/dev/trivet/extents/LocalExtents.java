@@ -49,6 +49,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private final Path folder;
   private final Disk disk = new Disk();
+  private final DiskSpace space;
 
   /**
    * The extents that are here, each with a token of its file: who finds damage in a file that was
@@ -70,7 +71,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private volatile boolean isClosed;
 
-  private LocalExtents(Path folder) {
+  private LocalExtents(Path folder, DiskSpace space) {
+    this.space = space;
     this.folder = folder;
   }
 
@@ -81,7 +83,12 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * @throws IOException when the folder cannot be made, listed or written
    */
   public static LocalExtents open(Path folder) throws IOException {
-    LocalExtents extents = new LocalExtents(folder);
+    return open(folder, DiskSpace.UNKNOWN);
+  }
+
+  /** Like {@link #open(Path)}, but extents are rejected at the hard limit of this disk. */
+  public static LocalExtents open(Path folder, DiskSpace space) throws IOException {
+    LocalExtents extents = new LocalExtents(folder, space);
     Files.createDirectories(folder);
     List<Path> parts;
     try (Stream<Path> listed = Files.list(folder)) {
@@ -99,6 +106,11 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   @Override
   public boolean isHere(ExtentId id) {
     return here.containsKey(id);
+  }
+
+  /** The disk that holds the extents. */
+  public DiskSpace space() {
+    return space;
   }
 
   /** How many extents are here. */
@@ -185,6 +197,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       if (isHere(id)) {
         throw ErrorCode.INVALID_ARGUMENT.exception("extent " + id + " is here already");
       }
+      space.requireRoom(1);
       makePart(part(id));
       ExtentWriter writer = ExtentWriter.create(this, disk, id, file(id, WHOLE), beganMillis);
       isBegun = true;

@@ -5,7 +5,9 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentHeader;
+import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -162,6 +164,28 @@ public final class QuorumExtents implements ExtentStorage {
   @Override
   public Hold hold(List<ExtentId> ids) {
     return local.hold(ids);
+  }
+
+  @Override
+  public void discard(List<ExtentId> ids) {
+    // A new thread also leaves the gRPC context of the upload, which may be cancelled.
+    Thread.ofVirtual().name("extent-discard").start(() -> ids.forEach(this::discard));
+  }
+
+  private void discard(ExtentId id) {
+    ExtentDiscardRequest request =
+        ExtentDiscardRequest.newBuilder().setId(id.toByteString()).build();
+    try {
+      for (Member other : network.others()) {
+        var _ =
+            ExtentsGrpc.newFutureStub(network.channel(other))
+                .withDeadlineAfter(stall.toMillis(), TimeUnit.MILLISECONDS)
+                .discard(request);
+      }
+      local.delete(id);
+    } catch (TrivetException e) {
+      LOG.debug("extent {} is left to the sweeper", id, e);
+    }
   }
 
   @Override

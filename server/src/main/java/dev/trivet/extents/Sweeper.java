@@ -30,6 +30,10 @@ import org.slf4j.LoggerFactory;
  * <p>Garbage: an extent whose last reference went ten minutes of log time ago. Readers that were
  * about to open it have done so by then, or hold it, and no command may name it again.
  *
+ * <p>When the disk is low on space, garbage is unlinked after 15 to 30 seconds. That cannot lose
+ * data, because garbage is never referenced again. At worst a slow read of deleted data fails, if
+ * it goes through a node that has no copy of its own to hold.
+ *
  * <p>Orphans: a file that no row knows. Its upload was given up, or the command that should name it
  * was refused, or its garbage row was dropped while this node was down. It goes only when a command
  * that names it would be refused: its upload began more than an hour ago by the log's time, of
@@ -45,6 +49,7 @@ public final class Sweeper implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Sweeper.class);
   private static final long ROUND_SECONDS = 60;
+  private static final long LOW_SPACE_ROUND_SECONDS = 15;
   private static final long BARRIER_SECONDS = 30;
   private static final long CLOSE_SECONDS = 5;
   private static final int PAGE = 500;
@@ -64,6 +69,9 @@ public final class Sweeper implements AutoCloseable {
   /** Where the next round goes on; null: at the beginning. Belongs to the thread. */
   private @Nullable ExtentId passed;
 
+  /** The log time at the last call of {@link #sweepIfLowOnSpace}. Belongs to the thread. */
+  private long previousLogTime;
+
   /** A file that no row knows. */
   private record Orphan(ExtentId id, long beganMillis) {}
 
@@ -78,6 +86,12 @@ public final class Sweeper implements AutoCloseable {
   public void start() {
     var _ =
         thread.scheduleWithFixedDelay(this::round, ROUND_SECONDS, ROUND_SECONDS, TimeUnit.SECONDS);
+    var _ =
+        thread.scheduleWithFixedDelay(
+            this::lowSpaceRound,
+            LOW_SPACE_ROUND_SECONDS,
+            LOW_SPACE_ROUND_SECONDS,
+            TimeUnit.SECONDS);
   }
 
   /** How many files were unlinked since the start. */
@@ -112,12 +126,43 @@ public final class Sweeper implements AutoCloseable {
     }
   }
 
+  private void lowSpaceRound() {
+    try {
+      sweepIfLowOnSpace();
+    } catch (RuntimeException e) {
+      // The regular round reports what keeps failing.
+      LOG.debug("an early sweep failed", e);
+    }
+  }
+
+  /**
+   * Unlinks what was garbage at the previous call already. The grace is not measured in log time,
+   * which stands still in an idle cluster.
+   */
+  void sweepIfLowOnSpace() {
+    long seen = previousLogTime;
+    previousLogTime = logTime();
+    if (local.space().usage().isLow()) {
+      sweepGarbageBefore(seen + 1);
+    }
+  }
+
   void sweepGarbage() {
+    sweepGarbageBefore(logTime() - GARBAGE_GRACE.toMillis());
+  }
+
+  private long logTime() {
+    try (ReadView view = store.view()) {
+      return Counter.LOG_TIME.in(view);
+    }
+  }
+
+  private void sweepGarbageBefore(long before) {
     Garbage last = null;
     List<Garbage> page;
     do {
       try (ReadView view = store.view()) {
-        long before = Counter.LOG_TIME.in(view) - GARBAGE_GRACE.toMillis();
+
         page = ObjectQueries.garbage(view, last, before, PAGE);
       }
       for (Garbage garbage : page) {

@@ -3,6 +3,7 @@ package dev.trivet.node;
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.NodeReplies;
 import dev.trivet.api.port.ClientPort;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.MissingFetcher;
@@ -112,7 +113,9 @@ public final class Node implements AutoCloseable {
     // Others have these rows: better no node than one that fails whoever asks for some of them.
     Store store =
         closing.add(Store.open(folder.resolve(DataParts.STORE), StoreOptions.DEFAULT, onFatal));
-    LocalExtents localExtents = closing.add(LocalExtents.open(folder.resolve(DataParts.EXTENTS)));
+    DiskSpace disk = DiskSpace.of(folder, options.space().reserveBytes());
+    LocalExtents localExtents =
+        closing.add(LocalExtents.open(folder.resolve(DataParts.EXTENTS), disk));
     StateMachine state = new StateMachine(store, localExtents);
     PeerChannels channels =
         closing.add(
@@ -155,7 +158,7 @@ public final class Node implements AutoCloseable {
             replica::admitting,
             door::introduced,
             replica::featureLevel);
-    NodeReplies report = new NodeReplies(replica, extents, options.isPeerPortOpen());
+    NodeReplies report = new NodeReplies(replica, extents, disk, options.isPeerPortOpen());
     if (options.isPeerPortOpen()) {
       LOG.warn(
           "the peer ports listen beyond loopback without authentication: anyone who reaches them"
@@ -185,7 +188,8 @@ public final class Node implements AutoCloseable {
                 replica::members,
                 store,
                 identity.self(),
-                options.space()))
+                options.space(),
+                disk))
         .start();
     Sweeper sweeper =
         closing.add(new Sweeper(localExtents, store, replica, InstantSource.system()));

@@ -1,5 +1,6 @@
 package dev.trivet.node;
 
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.SpaceAlarm;
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * <p>While the alarm is raised, this gives back what deleted rows take, half of the time at most.
  * The leader also lowers the alarms of members that are no more.
  *
+ * <p>When volumes and blobs have nearly filled the disk, it also renews the snapshot twice a
+ * minute, so that the Raft log is purged before it takes the space that is kept for keys.
+ *
  * <p>One thread of its own.
  */
 final class SpaceWatch implements AutoCloseable {
@@ -39,6 +43,7 @@ final class SpaceWatch implements AutoCloseable {
   private final Store store;
   private final Member self;
   private final SpaceLimits limits;
+  private final DiskSpace disk;
   private final Rounds rounds = new Rounds("space-watch", ROUND, this::round);
 
   /** Nothing is given back until then, by the nano clock: it takes much of the disk's time. */
@@ -56,7 +61,9 @@ final class SpaceWatch implements AutoCloseable {
       Supplier<List<Member>> members,
       Store store,
       Member self,
-      SpaceLimits limits) {
+      SpaceLimits limits,
+      DiskSpace disk) {
+    this.disk = disk;
     this.log = log;
     this.renewSnapshot = renewSnapshot;
     this.members = members;
@@ -94,7 +101,20 @@ final class SpaceWatch implements AutoCloseable {
       }
       // Last: it takes long, and may fail.
       reclaim();
+    } else if (disk.usage().isNearlyFull() && isMember(self.id())) {
+      tidy();
     }
+  }
+
+  private void tidy() throws InterruptedException, ExecutionException, TimeoutException {
+    long now = System.nanoTime();
+    if (now - keepsUntil < 0) {
+      return;
+    }
+    keepsUntil = now + SNAPSHOT_AGE.toNanos();
+    // Changes nothing, but a snapshot is written only after a new entry.
+    propose(self.id(), false);
+    renewSnapshot.run();
   }
 
   /** One that is still being admitted must not stop the others' writes. */

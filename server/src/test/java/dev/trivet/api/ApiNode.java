@@ -8,6 +8,7 @@ import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.RequestLimits;
 import dev.trivet.api.etcd.Schemes;
 import dev.trivet.api.port.ClientPort;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.LocalExtents;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** One node of the tests' cluster: all floors up to the client port, wired as a node would. */
 public final class ApiNode implements AutoCloseable {
@@ -45,6 +47,11 @@ public final class ApiNode implements AutoCloseable {
 
   /** After so long a watcher that asks for it is told of progress. */
   private static final Duration WATCH_IDLE = Duration.ofMillis(200);
+
+  public static final long DISK_BYTES = 1L << 40;
+
+  /** What this node takes for the free space of its disk. It has no reserve. */
+  public final AtomicLong freeBytes = new AtomicLong(DISK_BYTES);
 
   public final Member self;
   public final Replica replica;
@@ -57,7 +64,7 @@ public final class ApiNode implements AutoCloseable {
   public final WatchHub hub;
   public final Lessor lessor;
   final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
-  private final LocalExtents local;
+  public final LocalExtents local;
   private final PeerChannels channels;
   private final PeerServer peerServer;
   private final ClientApi api;
@@ -67,7 +74,8 @@ public final class ApiNode implements AutoCloseable {
     this.self = self;
     store = Store.open(directory.resolve("store"), StoreOptions.DEFAULT);
     channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, voters);
-    local = LocalExtents.open(directory.resolve("extents"));
+    DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(DISK_BYTES, freeBytes.get(), 0));
+    local = LocalExtents.open(directory.resolve("extents"), disk);
     extents =
         new QuorumExtents(
             local, store, channels, () -> true, InstantSource.system(), new SecureRandom());
@@ -91,7 +99,7 @@ public final class ApiNode implements AutoCloseable {
             List.of(hub, lessor),
             channels,
             fatal::add);
-    NodeReplies report = new NodeReplies(replica, extents, false);
+    NodeReplies report = new NodeReplies(replica, extents, disk, false);
     peerServer =
         PeerServer.start(
             address(self.peerAddress()),

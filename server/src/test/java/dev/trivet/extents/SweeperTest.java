@@ -39,6 +39,7 @@ final class SweeperTest {
   private final long began = System.currentTimeMillis();
 
   private Instant clock = Instant.ofEpochMilli(began);
+  private long freeBytes = 1L << 40;
   private Store store;
   private LocalExtents local;
   private HandStampedLog log;
@@ -47,7 +48,10 @@ final class SweeperTest {
   @BeforeEach
   void open() throws IOException {
     store = Store.open(folder.resolve("store"), StoreOptions.DEFAULT);
-    local = LocalExtents.open(folder.resolve("extents"));
+    local =
+        LocalExtents.open(
+            folder.resolve("extents"),
+            new DiskSpace(() -> new DiskSpace.Usage(1L << 40, freeBytes, 0)));
     log = new HandStampedLog(new StateMachine(store, local), SELF);
     sweeper = new Sweeper(local, store, log, () -> clock);
     propose(began, Commands.createBucket());
@@ -57,6 +61,31 @@ final class SweeperTest {
   void close() {
     sweeper.close();
     store.close();
+  }
+
+  @Test
+  void garbageGoesAfterOneShortRoundOnlyWhenSpaceIsLow() throws Exception {
+    ExtentId first = staged(began);
+    ExtentId second = staged(began);
+    propose(began, Commands.commit(extent(first), began));
+    propose(began, Commands.commit(extent(second), began));
+    propose(began + 1, Commands.delete(first));
+    sweeper.sweepIfLowOnSpace();
+    sweeper.sweepIfLowOnSpace();
+    assertThat(local.isHere(first)).isTrue();
+
+    freeBytes = 1 << 30;
+    propose(began + 2, Commands.delete(second));
+    sweeper.sweepIfLowOnSpace();
+    assertThat(local.isHere(first)).isFalse();
+    assertThat(local.isHere(second)).isTrue();
+
+    try (ExtentStorage.Hold _ = local.hold(List.of(second))) {
+      sweeper.sweepIfLowOnSpace();
+      assertThat(local.isHere(second)).isTrue();
+    }
+    sweeper.sweepIfLowOnSpace();
+    assertThat(local.isHere(second)).isFalse();
   }
 
   @Test

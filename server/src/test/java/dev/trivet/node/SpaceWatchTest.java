@@ -3,6 +3,7 @@ package dev.trivet.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.HandStampedLog;
 import dev.trivet.peer.Member;
 import dev.trivet.state.StateMachine;
@@ -13,6 +14,7 @@ import dev.trivet.store.Store;
 import dev.trivet.store.StoreException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,12 +76,27 @@ final class SpaceWatchTest {
     assertThat(alarms()).isEmpty();
   }
 
+  @Test
+  void aNearlyFullDiskGetsItsLogPurgedWithoutAnAlarm() throws Exception {
+    AtomicInteger snapshots = new AtomicInteger();
+    DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(1 << 30, 200 << 20, 0));
+    try (SpaceWatch watch =
+        new SpaceWatch(
+            log, snapshots::incrementAndGet, () -> List.of(SELF), store, SELF, ROOM, disk)) {
+      watch.round();
+    }
+
+    assertThat(snapshots).hasValue(1);
+    assertThat(alarms()).isEmpty();
+  }
+
   private void round(SpaceLimits limits) throws Exception {
     round(limits, List.of(SELF));
   }
 
   private void round(SpaceLimits limits, List<Member> members) throws Exception {
-    try (SpaceWatch watch = new SpaceWatch(log, () -> {}, () -> members, store, SELF, limits)) {
+    try (SpaceWatch watch =
+        new SpaceWatch(log, () -> {}, () -> members, store, SELF, limits, DiskSpace.UNKNOWN)) {
       watch.round();
     }
   }

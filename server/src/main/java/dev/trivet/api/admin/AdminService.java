@@ -3,6 +3,7 @@ package dev.trivet.api.admin;
 import dev.trivet.api.auth.Guard;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.peer.Member;
@@ -51,6 +52,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Store store;
   private final ExtentStorage extents;
   private final MemberReports reports;
+  private final SpaceMonitor space;
   private final About about;
   private final Guard guard;
 
@@ -67,6 +69,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Store store,
       ExtentStorage extents,
       MemberReports reports,
+      SpaceMonitor space,
       About about,
       Guard guard) {
     this.guard = guard;
@@ -75,6 +78,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.store = store;
     this.extents = extents;
     this.reports = reports;
+    this.space = space;
     this.about = about;
   }
 
@@ -84,6 +88,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   private ClusterStatusResponse status() {
+    space.refresh();
     List<MemberStatus> members = members();
     Leadership leadership = log.leadership();
     Member leader = leadership.leader();
@@ -101,6 +106,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setClockMillis(about.clock().millis())
         .setVersion(about.version())
         .setFeatureLevel(featureLevel())
+        .setSpace(space.space())
         .addAllMembers(members)
         .build();
   }
@@ -178,6 +184,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .setAppliedIndex(answer.getAppliedIndex())
             .setMissingExtents(answer.getMissingExtents())
             .setVersion(answer.getVersion())
+            .setDiskTotalBytes(answer.getDiskTotalBytes())
+            .setDiskFreeBytes(answer.getDiskFreeBytes())
             .setMaxFeatureLevel(answer.getMaxFeatureLevel())
             .setIsPeerPortOpen(answer.getIsPeerPortOpen());
       }

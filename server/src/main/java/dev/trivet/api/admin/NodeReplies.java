@@ -1,6 +1,7 @@
 package dev.trivet.api.admin;
 
 import dev.trivet.api.edge.Calls;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.peer.NodesGrpc;
 import dev.trivet.proto.peer.ObserveNodeRequest;
@@ -13,15 +14,18 @@ import io.grpc.stub.StreamObserver;
 public final class NodeReplies extends NodesGrpc.NodesImplBase {
   private final CommandLog log;
   private final ExtentStorage extents;
+  private final DiskSpace disk;
 
   private final boolean isPeerPortOpen;
 
   /**
    * @param isPeerPortOpen whether other hosts can use the peer ports without authentication
    */
-  public NodeReplies(CommandLog log, ExtentStorage extents, boolean isPeerPortOpen) {
+  public NodeReplies(
+      CommandLog log, ExtentStorage extents, DiskSpace disk, boolean isPeerPortOpen) {
     this.log = log;
     this.extents = extents;
+    this.disk = disk;
     this.isPeerPortOpen = isPeerPortOpen;
   }
 
@@ -31,18 +35,27 @@ public final class NodeReplies extends NodesGrpc.NodesImplBase {
     return version == null ? "unpackaged" : version;
   }
 
+  /** The disk that this node reports. */
+  public DiskSpace disk() {
+    return disk;
+  }
+
   @Override
   public void observe(ObserveNodeRequest request, StreamObserver<ObserveNodeResponse> observer) {
     Calls.answer(observer, this::report);
   }
 
   ObserveNodeResponse report() {
+    DiskSpace.Usage usage = disk.usage();
     return ObserveNodeResponse.newBuilder()
         .setAppliedIndex(Math.max(0, log.appliedIndex()))
         .setMissingExtents(extents.missingCount())
         .setVersion(version())
         .setMaxFeatureLevel(FeatureLevel.HIGHEST)
         .setIsPeerPortOpen(isPeerPortOpen)
+        .setDiskTotalBytes(usage.totalBytes())
+        .setDiskFreeBytes(usage.freeBytes())
+        .setDiskReserveBytes(usage.reserveBytes())
         .build();
   }
 }

@@ -6,7 +6,9 @@ import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.api.PutBlobRequest;
@@ -19,6 +21,7 @@ import dev.trivet.proto.log.CommitManifest;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.ObjectForms;
 import dev.trivet.state.objects.ObjectQueries;
@@ -47,6 +50,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final SpaceMonitor space;
   private final InstantSource clock;
   private final Caller caller;
   private final MessageDigest digest = sha256();
@@ -65,11 +69,20 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
 
   private long openBytes;
 
+  /** Once the manifest is proposed, it may be applied whatever becomes of this call. */
+  private boolean isProposed;
+
   /** Log time of the oldest extent's beginning; 0 before the first. */
   private long beganMillis;
 
   BlobUpload(
-      CommandLog log, Store store, ExtentStorage extents, InstantSource clock, Caller caller) {
+      CommandLog log,
+      Store store,
+      ExtentStorage extents,
+      SpaceMonitor space,
+      InstantSource clock,
+      Caller caller) {
+    this.space = space;
     this.caller = caller;
     this.log = log;
     this.store = store;
@@ -97,6 +110,14 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
           "a SHA-256 has " + DIGEST_BYTES + " bytes, got " + size);
     }
     header = first;
+    space.refresh();
+    requireSpace();
+  }
+
+  private void requireSpace() {
+    if (space.isAtSoftLimit()) {
+      throw space.noSpace();
+    }
   }
 
   private PutBlobHeader header() {
@@ -118,7 +139,12 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
     if (beganMillis == 0) {
       refuseEarly(first);
     }
-    write(kept.concat(data));
+    requireSpace();
+    try {
+      write(kept.concat(data));
+    } catch (TrivetException e) {
+      throw space.explain(e);
+    }
     kept = ByteString.EMPTY;
   }
 
@@ -207,7 +233,11 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
           "the content has SHA-256 " + hex(sha256) + ", given was " + hex(first.getSha256()));
     }
     if (open != null) {
-      finished.add(open.finish());
+      try {
+        finished.add(open.finish());
+      } catch (TrivetException e) {
+        throw space.explain(e);
+      }
       // Others need not wait for the command as well.
       open.close();
       open = null;
@@ -224,6 +254,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
             .setInlineContent(kept)
             .setUploadBeganMillis(isInline ? now() : beganMillis)
             .build();
+    isProposed = true;
     Manifest stored =
         Calls.accepted(
                 Calls.await(log.propose(Command.newBuilder().setCommitManifest(commit).build())))
@@ -252,6 +283,10 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
   public void close() {
     if (open != null) {
       open.close();
+    }
+    if (!isProposed && !finished.isEmpty()) {
+      // A blob that was too large for the disks must not keep them full until the sweeper comes.
+      extents.discard(finished.stream().map(extent -> ExtentId.of(extent.getId())).toList());
     }
   }
 

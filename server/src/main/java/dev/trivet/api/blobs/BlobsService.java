@@ -6,6 +6,8 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.space.SpaceGate;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.BlobsGrpc;
@@ -59,15 +61,24 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final SpaceMonitor space;
+  private final SpaceGate gate;
   private final InstantSource clock;
   private final Guard guard;
 
   public BlobsService(
-      CommandLog log, Store store, ExtentStorage extents, InstantSource clock, Guard guard) {
+      CommandLog log,
+      Store store,
+      ExtentStorage extents,
+      SpaceMonitor space,
+      InstantSource clock,
+      Guard guard) {
     this.guard = guard;
     this.log = log;
     this.store = store;
     this.extents = extents;
+    this.space = space;
+    this.gate = new SpaceGate(log, store, space);
     this.clock = clock;
   }
 
@@ -132,7 +143,8 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
 
   @Override
   public StreamObserver<PutBlobRequest> putBlob(StreamObserver<PutBlobResponse> observer) {
-    return RequestStream.into(new BlobUpload(log, store, extents, clock, guard.caller()), observer);
+    return RequestStream.into(
+        new BlobUpload(log, store, extents, space, clock, guard.caller()), observer);
   }
 
   @Override
@@ -217,7 +229,11 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
   }
 
   private CompletableFuture<Committed> propose(Command.Builder command) {
-    return log.propose(RequestIds.numbered(command).build());
+    try {
+      return gate.propose(RequestIds.numbered(command).build());
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   private ReadView newest() {

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
@@ -28,13 +30,16 @@ final class ExtentUpload
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final SpaceMonitor space;
   private final Caller caller;
   private long sizeBytes;
 
   /** Null until the first message. */
   private ExtentStorage.@Nullable Upload upload;
 
-  ExtentUpload(CommandLog log, Store store, ExtentStorage extents, Caller caller) {
+  ExtentUpload(
+      CommandLog log, Store store, ExtentStorage extents, SpaceMonitor space, Caller caller) {
+    this.space = space;
     this.caller = caller;
     this.log = log;
     this.store = store;
@@ -54,7 +59,11 @@ final class ExtentUpload
               + " so far");
     }
     sizeBytes += data.size();
-    data.asReadOnlyByteBufferList().forEach(open::write);
+    try {
+      data.asReadOnlyByteBufferList().forEach(open::write);
+    } catch (TrivetException e) {
+      throw space.explain(e);
+    }
   }
 
   private ExtentStorage.Upload begin(long sessionId) {
@@ -81,7 +90,12 @@ final class ExtentUpload
     if (upload == null || sizeBytes == 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("an extent has at least one byte");
     }
-    Extent extent = upload.finish();
+    Extent extent;
+    try {
+      extent = upload.finish();
+    } catch (TrivetException e) {
+      throw space.explain(e);
+    }
     return WriteExtentResponse.newBuilder()
         .setExtent(extent)
         .setUploadBeganMillis(upload.beganMillis())

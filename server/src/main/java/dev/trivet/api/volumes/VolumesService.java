@@ -7,6 +7,8 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.space.SpaceGate;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.AttributesResponse;
@@ -49,6 +51,7 @@ import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.Committed;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.Trash;
@@ -59,6 +62,7 @@ import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
@@ -78,6 +82,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final SpaceMonitor space;
+  private final SpaceGate gate;
   private final RandomGenerator random;
   private final Guard guard;
   private final IntSupplier featureLevel;
@@ -91,6 +97,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
       CommandLog log,
       Store store,
       ExtentStorage extents,
+      SpaceMonitor space,
       RandomGenerator random,
       Guard guard,
       IntSupplier featureLevel) {
@@ -99,6 +106,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
     this.log = log;
     this.store = store;
     this.extents = extents;
+    this.space = space;
+    this.gate = new SpaceGate(log, store, space);
     this.random = random;
   }
 
@@ -163,6 +172,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   @Override
   public void getVolume(GetVolumeRequest request, StreamObserver<VolumeResponse> observer) {
+    space.refresh();
     read(
         observer,
         view -> {
@@ -171,7 +181,10 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
             throw ErrorCode.VOLUME_NOT_FOUND.exception("no such volume: " + request.getName());
           }
           guard.caller().storage(view).requireRead(volume);
-          return VolumeResponse.newBuilder().setVolume(withoutSessionId(volume)).build();
+          return VolumeResponse.newBuilder()
+              .setVolume(withoutSessionId(volume))
+              .setSpace(space.space())
+              .build();
         });
   }
 
@@ -205,6 +218,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   @Override
   public void openSession(OpenSessionRequest request, StreamObserver<SessionResponse> observer) {
+    space.refresh();
     long id = request.getSessionId();
     while (id == 0) {
       id = random.nextLong();
@@ -223,6 +237,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   @Override
   public void renewSession(RenewSessionRequest request, StreamObserver<SessionResponse> observer) {
+    space.refresh();
     propose(
         observer,
         Command.newBuilder()
@@ -315,7 +330,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   @Override
   public StreamObserver<WriteExtentRequest> writeExtent(
       StreamObserver<WriteExtentResponse> observer) {
-    return RequestStream.into(new ExtentUpload(log, store, extents, guard.caller()), observer);
+    return RequestStream.into(
+        new ExtentUpload(log, store, extents, space, guard.caller()), observer);
   }
 
   @Override
@@ -332,6 +348,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
         outcome ->
             MutateResponse.newBuilder()
                 .addAllResults(outcome.getMutate().getResultsList())
+                .setSpace(space.space())
                 .build());
   }
 
@@ -339,6 +356,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
     return SessionResponse.newBuilder()
         .setSession(outcome.getSession())
         .setFeatureLevel(featureLevel.getAsInt())
+        .setSpace(space.space())
         .build();
   }
 
@@ -355,10 +373,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   private <A> void propose(
       StreamObserver<A> observer, Command.Builder command, Function<Outcome, A> answer) {
-    Calls.answer(
-        observer,
-        log.propose(RequestIds.numbered(command).build()),
-        committed -> answer.apply(Calls.accepted(committed)));
+    CompletableFuture<Committed> proposed;
+    try {
+      proposed = gate.propose(RequestIds.numbered(command).build());
+    } catch (RuntimeException e) {
+      proposed = CompletableFuture.failedFuture(e);
+    }
+    Calls.answer(observer, proposed, committed -> answer.apply(Calls.accepted(committed)));
   }
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {

@@ -8,8 +8,10 @@ import dev.trivet.api.ApiCluster;
 import dev.trivet.api.ApiNode;
 import dev.trivet.api.OpenPort;
 import dev.trivet.api.QuietLog;
+import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CreateBucketRequest;
@@ -96,7 +98,7 @@ final class BlobExtentsTest {
         OpenPort.of(
             List.of(
                 new BlobsService(
-                    node.replica, node.store, fake, InstantSource.system(), node.guard)),
+                    node.replica, node.store, fake, space(), InstantSource.system(), node.guard)),
             List.of())) {
       BlobsGrpc.newBlockingStub(port.channel())
           .getBlob(request)
@@ -107,8 +109,25 @@ final class BlobExtentsTest {
     assertThat(fake.isAnyHeld()).isFalse();
   }
 
+  @Test
+  void theFinishedExtentsOfAFailedUploadAreDiscarded() {
+    FakeExtents fake = new FakeExtents(System.currentTimeMillis());
+    try (BlobUpload upload = upload(node.replica, fake)) {
+      upload.accept(header("failed"));
+      fillExtent(upload);
+      upload.accept(piece(1));
+    }
+
+    assertThat(fake.discarded).hasSize(1);
+  }
+
+  private SpaceMonitor space() {
+    return new SpaceMonitor(DiskSpace.UNKNOWN, List::of, node.store);
+  }
+
   private BlobUpload upload(CommandLog log, ExtentStorage extents) {
-    return new BlobUpload(log, node.store, extents, InstantSource.system(), node.guard.caller());
+    return new BlobUpload(
+        log, node.store, extents, space(), InstantSource.system(), node.guard.caller());
   }
 
   private static void fillExtent(BlobUpload upload) {

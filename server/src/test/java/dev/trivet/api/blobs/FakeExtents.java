@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * swept already.
  */
 final class FakeExtents implements ExtentStorage {
+  final List<ExtentId> discarded = new CopyOnWriteArrayList<>();
   private final long beganMillis;
   private final Set<ExtentId> held = ConcurrentHashMap.newKeySet();
   private final AtomicInteger turns = new AtomicInteger();
@@ -49,7 +51,7 @@ final class FakeExtents implements ExtentStorage {
 
       @Override
       public Extent finish() {
-        return Extent.getDefaultInstance();
+        return Extent.newBuilder().setId(new ExtentId(1, 2).toByteString()).build();
       }
 
       @Override
@@ -84,6 +86,11 @@ final class FakeExtents implements ExtentStorage {
   public Hold hold(List<ExtentId> ids) {
     held.addAll(ids);
     return () -> ids.forEach(held::remove);
+  }
+
+  @Override
+  public void discard(List<ExtentId> ids) {
+    discarded.addAll(ids);
   }
 
   @Override

@@ -1,0 +1,202 @@
+package dev.trivet.api.space;
+
+import dev.trivet.api.edge.Calls;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.DiskSpace;
+import dev.trivet.extents.DiskSpace.Usage;
+import dev.trivet.proto.api.ClusterSpace;
+import dev.trivet.proto.log.TrashSummary;
+import dev.trivet.proto.peer.ObserveNodeResponse;
+import dev.trivet.state.volumes.Trash;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Estimates the free space of the fullest reachable member.
+ *
+ * <p>This node's disk is measured for every request. The other members are polled on demand, at
+ * most once a second. Every member stores everything, so what this node's disk has lost since the
+ * last poll is subtracted from theirs, whichever node took the bytes.
+ *
+ * <p>Thread-safe. At most one poll runs at a time, on a virtual thread.
+ */
+public final class SpaceMonitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SpaceMonitor.class);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** An older poll says too little about the other members. */
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** A member that hangs delays a request no longer than this. */
+  private static final long POLL_WAIT_MILLIS = 200;
+
+  private final DiskSpace disk;
+  private final Supplier<Collection<ObserveNodeResponse>> others;
+  private final Store store;
+
+  /** Guards {@link #isClosed}, and is held while the store is read. */
+  private final ReentrantLock storeLock = new ReentrantLock();
+
+  private boolean isClosed;
+  private volatile TrashSummary trash = TrashSummary.getDefaultInstance();
+  private volatile Poll last = new Poll(List.of(), 0, System.nanoTime() - MAX_AGE_NANOS);
+
+  /** Guarded by this. */
+  private CompletableFuture<Void> polling = CompletableFuture.completedFuture(null);
+
+  private record Poll(List<Usage> others, long ownFreeBytes, long endNanos) {
+    long ageNanos() {
+      return System.nanoTime() - endNanos;
+    }
+  }
+
+  /**
+   * @param others asks the other members for their status; may block
+   */
+  public SpaceMonitor(
+      DiskSpace disk, Supplier<Collection<ObserveNodeResponse>> others, Store store) {
+    this.disk = disk;
+    this.others = others;
+    this.store = store;
+  }
+
+  /** Starts a poll if one is due, and waits briefly for it if the last one is long past. */
+  public void refresh() {
+    CompletableFuture<Void> poll = pollIfDue();
+    if (poll == null || last.ageNanos() < 3 * POLL_NANOS) {
+      return;
+    }
+    try {
+      poll.get(POLL_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("continuing with the previous measurement of disk space", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The space as clients see it. Does not block. */
+  public ClusterSpace space() {
+    Usage fullest = fullest();
+    return ClusterSpace.newBuilder()
+        .setTotalBytes(fullest.totalBytes())
+        .setAvailableBytes(Math.max(0, fullest.aboveSoftLimit()))
+        .setTrash(trash)
+        .build();
+  }
+
+  /** Does not block. */
+  public boolean isAtSoftLimit() {
+    return fullest().aboveSoftLimit() <= 0;
+  }
+
+  /** Does not block. */
+  public boolean isAtHardLimit() {
+    return fullest().aboveHardLimit() <= 0;
+  }
+
+  /** The error for a request that does not fit. Does not block. */
+  public TrivetException noSpace() {
+    TrashSummary held = trash;
+    return ErrorCode.NO_SPACE.exception(
+        "no disk space is left for volumes and blobs: delete data or enlarge the disks. The trash"
+            + " holds "
+            + Math.ceilDiv(held.getSizeBytes(), 1 << 20)
+            + " MiB in "
+            + held.getVolumeCount()
+            + (held.getVolumeCount() == 1 ? " volume" : " volumes")
+            + "; 'trivet volume purge --all' empties it");
+  }
+
+  /** Replaces a node's own {@code NO_SPACE} with {@link #noSpace}; other errors stay. */
+  public TrivetException explain(TrivetException failure) {
+    if (failure.code() != ErrorCode.NO_SPACE) {
+      return failure;
+    }
+    refresh();
+    TrivetException explained = noSpace();
+    explained.addSuppressed(failure);
+    return explained;
+  }
+
+  /** The store is not read after this. */
+  @Override
+  public void close() {
+    storeLock.lock();
+    try {
+      isClosed = true;
+    } finally {
+      storeLock.unlock();
+    }
+  }
+
+  private Usage fullest() {
+    var _ = pollIfDue();
+    Poll poll = last;
+    Usage fullest = disk.usage();
+    if (poll.ageNanos() >= MAX_AGE_NANOS) {
+      return fullest;
+    }
+    long taken = Math.max(0, poll.ownFreeBytes() - fullest.freeBytes());
+    for (Usage other : poll.others()) {
+      Usage now = new Usage(other.totalBytes(), other.freeBytes() - taken, other.reserveBytes());
+      if (now.aboveHardLimit() < fullest.aboveHardLimit()) {
+        fullest = now;
+      }
+    }
+    return fullest;
+  }
+
+  /** The running poll; null if the last one is recent. */
+  private synchronized @Nullable CompletableFuture<Void> pollIfDue() {
+    if (last.ageNanos() < POLL_NANOS) {
+      return null;
+    }
+    if (polling.isDone()) {
+      polling = CompletableFuture.runAsync(this::poll, Calls.ASIDE);
+    }
+    return polling;
+  }
+
+  private void poll() {
+    long ownFreeBytes = disk.usage().freeBytes();
+    List<Usage> usages = List.of();
+    try {
+      readTrash();
+      usages = others.get().stream().map(SpaceMonitor::usage).toList();
+    } catch (RuntimeException e) {
+      LOG.debug("the cluster's disk space could not be measured", e);
+    }
+    last = new Poll(usages, ownFreeBytes, System.nanoTime());
+  }
+
+  private void readTrash() {
+    storeLock.lock();
+    try {
+      if (!isClosed) {
+        try (ReadView view = store.view()) {
+          trash = Trash.summary(Trash.volumes(view));
+        }
+      }
+    } finally {
+      storeLock.unlock();
+    }
+  }
+
+  private static Usage usage(ObserveNodeResponse report) {
+    return new Usage(
+        report.getDiskTotalBytes(), report.getDiskFreeBytes(), report.getDiskReserveBytes());
+  }
+}

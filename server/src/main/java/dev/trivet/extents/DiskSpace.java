@@ -1,0 +1,99 @@
+package dev.trivet.extents;
+
+import dev.trivet.errors.ErrorCode;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+
+/**
+ * The free space of a node's disk and its three thresholds. From the lowest up:
+ *
+ * <ol>
+ *   <li>the reserve, below which writes of keys are rejected;
+ *   <li>the hard limit, below which extents and writes to volumes are rejected;
+ *   <li>the soft limit, below which blobs, new volumes and new buckets are rejected, and mounts
+ *       stop accepting data. The space down to the hard limit takes what they have accepted.
+ * </ol>
+ *
+ * <p>Thread-safe.
+ */
+public final class DiskSpace {
+  /** A disk that cannot be measured, and so has no limits. */
+  public static final DiskSpace UNKNOWN = new DiskSpace(() -> new Usage(0, 0, 0));
+
+  /**
+   * For keys, the Raft log and rows that are not flushed yet, once extents have filled the disk.
+   */
+  private static final long KEY_MARGIN_BYTES = 64L << 20;
+
+  private static final long WRITE_BACK_MARGIN_BYTES = 128L << 20;
+
+  /** Room for two extents of the largest size. */
+  private static final long LOW_BYTES = 2 * ExtentFormat.MAX_PAYLOAD_BYTES;
+
+  private final Supplier<Usage> gauge;
+
+  /**
+   * One measurement.
+   *
+   * @param totalBytes 0 if the disk could not be measured
+   */
+  public record Usage(long totalBytes, long freeBytes, long reserveBytes) {
+    /** Negative below the limit. */
+    public long aboveHardLimit() {
+      if (totalBytes == 0) {
+        return Long.MAX_VALUE;
+      }
+      // No disk is larger; the cap prevents an overflow.
+      long reserve = Math.min(reserveBytes, Long.MAX_VALUE / 2);
+      // The alarm for keys ends a tenth above the reserve, which must be below this limit.
+      return freeBytes - reserve - Math.max(KEY_MARGIN_BYTES, reserve / 8);
+    }
+
+    /** Negative below the limit. */
+    public long aboveSoftLimit() {
+      return aboveHardLimit() - WRITE_BACK_MARGIN_BYTES;
+    }
+
+    /** Whether the soft limit is close enough that deleted extents should be freed early. */
+    boolean isLow() {
+      return aboveSoftLimit() < Math.max(LOW_BYTES, totalBytes / 10);
+    }
+
+    /** Whether writers have stopped at the soft limit, or are about to. */
+    public boolean isNearlyFull() {
+      return aboveSoftLimit() < KEY_MARGIN_BYTES;
+    }
+  }
+
+  /**
+   * @param gauge is called for every write, so it must be fast
+   */
+  public DiskSpace(Supplier<Usage> gauge) {
+    this.gauge = gauge;
+  }
+
+  /** The file system that holds a directory. */
+  public static DiskSpace of(Path directory, long reserveBytes) {
+    File file = directory.toFile();
+    return new DiskSpace(
+        () -> {
+          long free = file.getUsableSpace();
+          return new Usage(file.getTotalSpace(), free, reserveBytes);
+        });
+  }
+
+  /** Measures the disk now. */
+  public Usage usage() {
+    return gauge.get();
+  }
+
+  /** Throws {@code NO_SPACE} unless this many bytes fit above the hard limit. */
+  void requireRoom(long bytes) {
+    Usage usage = usage();
+    if (usage.aboveHardLimit() < bytes) {
+      throw ErrorCode.NO_SPACE.exception(
+          "the disk has " + usage.freeBytes() + " bytes free, which are kept for keys and the log");
+    }
+  }
+}

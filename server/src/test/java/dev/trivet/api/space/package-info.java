@@ -1,0 +1,4 @@
+@NullMarked
+package dev.trivet.api.space;
+
+import org.jspecify.annotations.NullMarked;
