@@ -7,6 +7,7 @@ import dev.trivet.proto.api.MembersResponse;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -38,16 +39,23 @@ final class ClusterCommand {
   int promote(
       @Mixin Connection connection,
       @Mixin Output output,
-      @Parameters(paramLabel = NAME, description = "The learner.") String name) {
-    return change(connection, output, cluster -> cluster.promote(name));
+      @Parameters(paramLabel = NAME, description = "The learner.") String name,
+      @Option(names = "--force", description = "Promote it although it lacks extents.")
+          boolean force) {
+    return change(connection, output, cluster -> cluster.promote(name, force));
   }
 
   @Command(name = "remove", description = "Take a member out; it can only come back as a new one.")
   int remove(
       @Mixin Connection connection,
       @Mixin Output output,
-      @Parameters(paramLabel = NAME, description = "The member.") String name) {
-    return change(connection, output, cluster -> cluster.remove(name));
+      @Parameters(paramLabel = NAME, description = "The member.") String name,
+      @Option(
+              names = "--force",
+              description =
+                  "Remove it although that leaves extents short of copies, and print what is lost.")
+          boolean force) {
+    return change(connection, output, cluster -> cluster.remove(name, force));
   }
 
   @Command(name = "transfer-leader", description = "Hand the leadership to another voter.")
@@ -66,7 +74,12 @@ final class ClusterCommand {
     }
   }
 
+  static void printWarnings(MembersResponse members, Output output) {
+    members.getWarningsList().forEach(warning -> output.hint("warning: " + warning));
+  }
+
   static void print(MembersResponse members, Output output) {
+    printWarnings(members, output);
     output.show(
         () -> members,
         () -> members.getMembersList().stream().map(MemberStatus::getName).toList(),

@@ -50,10 +50,23 @@ public final class Cluster {
     return Waiting.on(addAsync(name));
   }
 
+  /**
+   * With {@code force}, replaces a member although that leaves extents short of copies; the
+   * response's warnings say what is lost. Without it, such a change fails with {@code
+   * COPIES_MISSING}.
+   */
+  public MembersResponse add(String name, boolean force) {
+    return Waiting.on(addAsync(name, force));
+  }
+
   public CompletableFuture<MembersResponse> addAsync(String name) {
+    return addAsync(name, /* force= */ false);
+  }
+
+  public CompletableFuture<MembersResponse> addAsync(String name, boolean force) {
     return calls.startWrite(
         AdminGrpc.getAddMemberMethod(),
-        AddMemberRequest.newBuilder().setName(name).build(),
+        AddMemberRequest.newBuilder().setName(name).setForce(force).build(),
         ADD_LIMIT);
   }
 
@@ -62,10 +75,23 @@ public final class Cluster {
     return Waiting.on(promoteAsync(name));
   }
 
+  /**
+   * With {@code force}, promotes the learner although that leaves extents short of copies; the
+   * response's warnings say what is lost. Without it, such a change fails with {@code
+   * COPIES_MISSING}.
+   */
+  public MembersResponse promote(String name, boolean force) {
+    return Waiting.on(promoteAsync(name, force));
+  }
+
   public CompletableFuture<MembersResponse> promoteAsync(String name) {
+    return promoteAsync(name, /* force= */ false);
+  }
+
+  public CompletableFuture<MembersResponse> promoteAsync(String name, boolean force) {
     return changes.startWrite(
         AdminGrpc.getPromoteMemberMethod(),
-        PromoteMemberRequest.newBuilder().setName(name).build());
+        PromoteMemberRequest.newBuilder().setName(name).setForce(force).build());
   }
 
   /** Takes a member out; it can come back only as a new one. */
@@ -73,9 +99,23 @@ public final class Cluster {
     return Waiting.on(removeAsync(name));
   }
 
+  /**
+   * With {@code force}, removes the member although that leaves extents short of copies; the
+   * response's warnings say what is lost. Without it, such a change fails with {@code
+   * COPIES_MISSING}.
+   */
+  public MembersResponse remove(String name, boolean force) {
+    return Waiting.on(removeAsync(name, force));
+  }
+
   public CompletableFuture<MembersResponse> removeAsync(String name) {
+    return removeAsync(name, /* force= */ false);
+  }
+
+  public CompletableFuture<MembersResponse> removeAsync(String name, boolean force) {
     return changes.startWrite(
-        AdminGrpc.getRemoveMemberMethod(), RemoveMemberRequest.newBuilder().setName(name).build());
+        AdminGrpc.getRemoveMemberMethod(),
+        RemoveMemberRequest.newBuilder().setName(name).setForce(force).build());
   }
 
   /** Hands the leadership to the voter of this name. */

@@ -1,6 +1,7 @@
 package dev.trivet.api;
 
 import dev.trivet.api.admin.AdminService;
+import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.admin.NodeReplies;
 import dev.trivet.api.admin.SettingsService;
@@ -150,10 +151,18 @@ public final class ClientApi implements AutoCloseable {
             patient, patience, floors.store(), headers, floors.lessor(), guard, requirement);
     KeyCalls calls = new KeyCalls(keys, leases, guard);
     AuthService auth = new AuthService(patient, floors.store(), headers, authentication);
+    CopyGuard copies =
+        new CopyGuard(
+            unsigned,
+            floors.membership(),
+            floors.store(),
+            floors.peers(),
+            floors.extents()::isHere);
     ClusterService cluster =
         new ClusterService(
             patient,
             floors.membership(),
+            copies,
             floors.store(),
             headers,
             floors.schemes(),
@@ -200,7 +209,7 @@ public final class ClientApi implements AutoCloseable {
                 new SecureRandom(),
                 guard,
                 floors.featureLevel()),
-            admin(floors, log, reports, space, guard),
+            admin(floors, log, reports, space, copies, guard),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), guard),
             new HealthStatusManager().getHealthService());
@@ -231,7 +240,12 @@ public final class ClientApi implements AutoCloseable {
   }
 
   private static AdminService admin(
-      Floors floors, CommandLog log, MemberReports reports, SpaceMonitor space, Guard guard) {
+      Floors floors,
+      CommandLog log,
+      MemberReports reports,
+      SpaceMonitor space,
+      CopyGuard copies,
+      Guard guard) {
     return new AdminService(
         log,
         floors.membership(),
@@ -239,6 +253,7 @@ public final class ClientApi implements AutoCloseable {
         floors.extents(),
         reports,
         space,
+        copies,
         new AdminService.About(
             floors.clusterId(), floors.self(), NodeReplies.version(), floors.wallClock()),
         guard);

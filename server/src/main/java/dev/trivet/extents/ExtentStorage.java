@@ -49,6 +49,9 @@ public interface ExtentStorage {
    */
   void discard(List<ExtentId> ids);
 
+  /** Whether this node's disk holds the extent. Does not block. */
+  boolean isHere(ExtentId id);
+
   /** Copies on this node that failed a check and are not healed yet. */
   long damagedCount();
 

@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
 final class LocalDestination implements Destination {
   private final LocalExtents local;
   private final String name;
+  private final boolean isVoter;
   private @Nullable ExtentWriter writer;
   private volatile boolean isCancelled;
 
-  LocalDestination(LocalExtents local, String name) {
+  LocalDestination(LocalExtents local, String name, boolean isVoter) {
+    this.isVoter = isVoter;
     this.local = local;
     this.name = name;
   }
@@ -24,13 +26,9 @@ final class LocalDestination implements Destination {
     return name;
   }
 
-  /**
-   * Also while this node is a learner, which is not known here: the majority is then one of all
-   * voters and this node, which is never fewer copies than one of the voters alone.
-   */
   @Override
   public boolean isVoter() {
-    return true;
+    return isVoter;
   }
 
   @Override

@@ -110,7 +110,7 @@ public final class QuorumExtents implements ExtentStorage {
     boolean isBegun = false;
     try {
       List<Destination> destinations = new ArrayList<>();
-      destinations.add(new LocalDestination(local, network.self().name()));
+      destinations.add(new LocalDestination(local, network.self().name(), network.isSelfVoter()));
       for (Member other : network.others()) {
         destinations.add(new PeerDestination(network, other, stall, MAX_UPLOAD));
       }
@@ -194,6 +194,11 @@ public final class QuorumExtents implements ExtentStorage {
     boolean isComplete = isReconciled.getAsBoolean();
     long count = missing.count();
     return isComplete ? count : Math.max(1, count);
+  }
+
+  @Override
+  public boolean isHere(ExtentId id) {
+    return local.isHere(id);
   }
 
   @Override

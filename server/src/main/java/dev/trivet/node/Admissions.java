@@ -1,5 +1,6 @@
 package dev.trivet.node;
 
+import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
@@ -22,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives members that were added before they were started their places: the leader admits a node
- * that waits at the door and is at the address of a place, promotes it once it has caught up unless
- * it is to stay a learner, and gives the place up.
+ * that waits at the door and is at the address of a place, promotes it once it has caught up and
+ * holds all extents unless it is to stay a learner, and gives the place up.
  *
  * <p>Each round looks at what is there and does the next step, so that a leader goes on where the
  * one before it stopped. The place goes last: as long as it is there, the node is not what was
@@ -38,10 +39,12 @@ final class Admissions implements AutoCloseable {
 
   private final CommandLog log;
   private final Membership membership;
+  private final CopyGuard copies;
   private final Store store;
   private final Rounds rounds = new Rounds("admissions", ROUND, this::round);
 
-  Admissions(CommandLog log, Membership membership, Store store) {
+  Admissions(CommandLog log, Membership membership, CopyGuard copies, Store store) {
+    this.copies = copies;
     this.log = log;
     this.membership = membership;
     this.store = store;
@@ -88,6 +91,7 @@ final class Admissions implements AutoCloseable {
         admit(visitor.get());
       }
     } else if (member.get().role() == Member.Role.LEARNER && !place.getIsLearner()) {
+      var _ = copies.checkPromotion(member.get().name(), /* isForced= */ false);
       await(membership.promote(member.get().name()), Membership.LONGEST_CHANGE);
     } else {
       GiveUpPlace done = GiveUpPlace.newBuilder().setId(place.getId()).build();

@@ -1,6 +1,7 @@
 package dev.trivet.node;
 
 import dev.trivet.api.ClientApi;
+import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.NodeReplies;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.extents.DiskSpace;
@@ -179,7 +180,8 @@ public final class Node implements AutoCloseable {
     LeaderDuties duties =
         closing.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));
     duties.start();
-    closing.add(new Admissions(replica, replica, store)).start();
+    CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::isHere);
+    closing.add(new Admissions(replica, replica, copies, store)).start();
     closing
         .add(
             new SpaceWatch(

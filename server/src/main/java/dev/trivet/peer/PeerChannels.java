@@ -23,6 +23,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private final Member self;
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
+  private boolean isSelfVoter;
   private boolean isClosed;
 
   /**
@@ -44,6 +45,9 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
    * @param members all members; this node may be among them
    */
   public synchronized void update(List<Member> members) {
+    isSelfVoter =
+        members.stream()
+            .anyMatch(member -> member.id() == self.id() && member.role() == Member.Role.VOTER);
     others =
         members.stream()
             .filter(member -> !member.incarnation().equals(self.incarnation()))
@@ -70,6 +74,11 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   @Override
   public Member self() {
     return self;
+  }
+
+  @Override
+  public synchronized boolean isSelfVoter() {
+    return isSelfVoter;
   }
 
   @Override

@@ -8,6 +8,11 @@ public interface PeerNetwork {
   /** This node. */
   Member self();
 
+  /** Whether this node is a voter in the configuration in force. */
+  default boolean isSelfVoter() {
+    return self().role() == Member.Role.VOTER;
+  }
+
   /** All other members of the configuration in force, learners included. */
   List<Member> others();
 

@@ -114,6 +114,34 @@ final class QuorumExtentsTest {
   }
 
   @Test
+  void aLearnersOwnCopyDoesNotCountTowardsTheQuorum() {
+    ExtentNode learner = nodes.node(0);
+    Member self = learner.channels.self();
+    List<Member> voters = learner.channels.others();
+    Member asLearner =
+        new Member(
+            self.name(),
+            self.incarnation(),
+            self.raftAddress(),
+            self.peerAddress(),
+            self.clientAddress(),
+            Member.Role.LEARNER);
+    byte[] payload = Bytes.random(new Random(14), MIB);
+    learner.channels.update(Stream.concat(voters.stream(), Stream.of(asLearner)).toList());
+    try {
+      ExtentId id = upload(learner, payload);
+      assertThat(nodes.node(1).local.isHere(id)).isTrue();
+      assertThat(nodes.node(2).local.isHere(id)).isTrue();
+
+      nodes.stop(2);
+
+      assertFails(ErrorCode.NO_QUORUM_FOR_DATA, () -> upload(learner, payload));
+    } finally {
+      learner.channels.update(Stream.concat(voters.stream(), Stream.of(self)).toList());
+    }
+  }
+
+  @Test
   void aFinishedUploadIsOnAMajorityOfDisksAtThatMoment() {
     Random random = new Random(3);
 
@@ -323,6 +351,7 @@ final class QuorumExtentsTest {
   void aLearnerThatIsDownKeepsNothingFromTheVoters() {
     ExtentNode node = nodes.node(0);
     List<Member> members = new ArrayList<>(node.channels.others());
+    members.add(node.channels.self());
     members.add(
         new Member("n3", "0000000000000004", "h:1", "127.0.0.1:1", "h:1", Member.Role.LEARNER));
     nodes.stop(2);

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Trivet's service Admin.
@@ -53,6 +54,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final ExtentStorage extents;
   private final MemberReports reports;
   private final SpaceMonitor space;
+  private final CopyGuard copies;
   private final About about;
   private final Guard guard;
 
@@ -70,6 +72,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       ExtentStorage extents,
       MemberReports reports,
       SpaceMonitor space,
+      CopyGuard copies,
       About about,
       Guard guard) {
     this.guard = guard;
@@ -79,6 +82,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.extents = extents;
     this.reports = reports;
     this.space = space;
+    this.copies = copies;
     this.about = about;
   }
 
@@ -113,24 +117,37 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void addMember(AddMemberRequest request, StreamObserver<MembersResponse> observer) {
-    change(observer, Membership.LONGEST_CHANGE, () -> membership.add(request.getName()));
+    change(
+        observer,
+        Membership.LONGEST_CHANGE,
+        () -> copies.checkDeparture(request.getName(), request.getForce()),
+        () -> membership.add(request.getName()));
   }
 
   @Override
   public void promoteMember(
       PromoteMemberRequest request, StreamObserver<MembersResponse> observer) {
-    change(observer, CHANGE_LIMIT, () -> membership.promote(request.getName()));
+    change(
+        observer,
+        CHANGE_LIMIT,
+        () -> copies.checkPromotion(request.getName(), request.getForce()),
+        () -> membership.promote(request.getName()));
   }
 
   @Override
   public void removeMember(RemoveMemberRequest request, StreamObserver<MembersResponse> observer) {
-    change(observer, CHANGE_LIMIT, () -> membership.remove(request.getName()));
+    change(
+        observer,
+        CHANGE_LIMIT,
+        () -> copies.checkDeparture(request.getName(), request.getForce()),
+        () -> membership.remove(request.getName()));
   }
 
   @Override
   public void transferLeader(
       TransferLeaderRequest request, StreamObserver<MembersResponse> observer) {
-    change(observer, CHANGE_LIMIT, () -> membership.transferLeadership(request.getName()));
+    change(
+        observer, CHANGE_LIMIT, List::of, () -> membership.transferLeadership(request.getName()));
   }
 
   /**
@@ -160,12 +177,21 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     CompletableFuture<Void> begin();
   }
 
-  private void change(StreamObserver<MembersResponse> observer, Duration limit, Change change) {
+  /** The check throws to reject the change, or returns warnings for the response. */
+  private void change(
+      StreamObserver<MembersResponse> observer,
+      Duration limit,
+      Supplier<List<String>> check,
+      Change change) {
     Calls.answer(
         observer,
         () -> {
+          List<String> warnings = check.get();
           Calls.await(change.begin(), limit);
-          return MembersResponse.newBuilder().addAllMembers(members()).build();
+          return MembersResponse.newBuilder()
+              .addAllMembers(members())
+              .addAllWarnings(warnings)
+              .build();
         });
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.api.etcd;
 
+import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -45,6 +46,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final CommandLog log;
   private final Membership membership;
+  private final CopyGuard copies;
   private final Headers headers;
   private final Schemes schemes;
   private final Store store;
@@ -56,6 +58,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public ClusterService(
       CommandLog log,
       Membership membership,
+      CopyGuard copies,
       Store store,
       Headers headers,
       Schemes schemes,
@@ -64,6 +67,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.random = random;
     this.log = log;
     this.membership = membership;
+    this.copies = copies;
     this.headers = headers;
     this.schemes = schemes;
   }
@@ -99,7 +103,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           Member added =
               waiting.isEmpty()
                   ? keepPlace(addresses, request.getIsLearner())
-                  : admit(waiting, request.getIsLearner());
+                  : admit(waiting, addresses, request.getIsLearner());
           return MemberAddResponse.newBuilder()
               .setHeader(headers.withoutRevision())
               .setMember(added)
@@ -133,15 +137,33 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .orElse("");
   }
 
-  private Member admit(String name, boolean isLearner) {
+  private Member admit(String name, List<String> addresses, boolean isLearner) {
+    var _ = copies.checkDeparture(name, /* isForced= */ false);
     Calls.await(membership.add(name), Membership.LONGEST_CHANGE);
     if (!isLearner) {
-      promote(name);
+      if (holdsAllExtents(name)) {
+        promote(name);
+      } else {
+        // Fetching can take hours. The leader promotes the learner at a place once it is done.
+        var _ = keepPlace(addresses, /* isLearner= */ false);
+      }
     }
     return members().stream()
         .filter(member -> member.getName().equals(name))
         .findFirst()
         .orElseThrow(ErrorCode.MEMBER_NOT_FOUND::exception);
+  }
+
+  private boolean holdsAllExtents(String learner) {
+    try {
+      var _ = copies.checkPromotion(learner, /* isForced= */ false);
+      return true;
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.COPIES_MISSING || e.code() == ErrorCode.UNREACHABLE) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   private Member keepPlace(List<String> addresses, boolean isLearner) {
@@ -256,6 +278,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       throw ErrorCode.TOO_FEW_STARTED.exception();
     }
     try {
+      var _ = copies.checkDeparture(member.name(), /* isForced= */ false);
       Calls.await(membership.remove(member.name()));
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.UNREACHABLE
@@ -276,6 +299,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           dev.trivet.peer.Member member = member(request.getID());
           if (member.role() != dev.trivet.peer.Member.Role.LEARNER) {
             throw ErrorCode.MEMBER_NOT_LEARNER.exception();
+          }
+          if (!holdsAllExtents(member.name())) {
+            throw ErrorCode.LEARNER_NOT_READY.exception();
           }
           Calls.await(membership.promote(member.name()));
           return MemberPromoteResponse.newBuilder()

@@ -99,6 +99,11 @@ final class FakeExtents implements ExtentStorage {
   }
 
   @Override
+  public boolean isHere(ExtentId id) {
+    throw new UnsupportedOperationException("only membership changes ask");
+  }
+
+  @Override
   public long damagedCount() {
     return 0;
   }

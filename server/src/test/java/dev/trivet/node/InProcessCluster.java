@@ -1,0 +1,111 @@
+package dev.trivet.node;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.Ports;
+import dev.trivet.node.founding.Founder;
+import dev.trivet.peer.ClusterSecret;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+
+/**
+ * Real nodes n1 to n4 in this process. The first few bootstrap the cluster; the others can join.
+ */
+final class InProcessCluster implements AutoCloseable {
+  private final Path directory;
+  private final List<Founder> founders = new ArrayList<>();
+  private final Map<String, Founder.Addresses> addresses = new HashMap<>();
+  private final Map<String, Future<Node>> nodes = new HashMap<>();
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private final ExecutorService starts = Executors.newCachedThreadPool();
+
+  InProcessCluster(Path directory, int founderCount) {
+    this.directory = directory;
+    List<String> ports = Ports.free(12).stream().map(port -> "127.0.0.1:" + port).toList();
+    for (int i = 0; i < 4; i++) {
+      String name = "n" + (i + 1);
+      Founder.Addresses own =
+          new Founder.Addresses(ports.get(3 * i), ports.get(3 * i + 1), ports.get(3 * i + 2));
+      addresses.put(name, own);
+      channels.put(
+          name, NettyChannelBuilder.forTarget("dns:///" + own.client()).usePlaintext().build());
+      if (i < founderCount) {
+        founders.add(new Founder(name, own));
+      }
+    }
+    founders.forEach(founder -> start(founder.name()));
+  }
+
+  Founder.Addresses addresses(String name) {
+    return requireNonNull(addresses.get(name));
+  }
+
+  Channel channel(String name) {
+    return requireNonNull(channels.get(name));
+  }
+
+  /** Returns at once: a node's start blocks until it belongs to a cluster. */
+  void start(String name) {
+    NodeOptions options =
+        new NodeOptions(
+            name, directory.resolve(name), addresses(name), "", ClusterSecret.NONE, founders);
+    // A node that was removed reports that as fatal; the test stops it.
+    assertThat(nodes.put(name, starts.submit(() -> Node.start(options, _ -> {})))).isNull();
+  }
+
+  void stop(String name) throws ExecutionException, InterruptedException {
+    requireNonNull(nodes.remove(name)).get().close();
+  }
+
+  /** Stops a node and takes its data directory away. */
+  void loseDisk(String name) throws ExecutionException, InterruptedException, IOException {
+    stop(name);
+    Files.move(directory.resolve(name), directory.resolve(name + "-lost"));
+  }
+
+  /** Keeps a node that holds no extents from storing any, by files in place of its directories. */
+  void blockExtents(String name) throws IOException {
+    Files.createDirectories(directory.resolve(name).resolve(DataParts.EXTENTS));
+    for (Path path : extentDirectories(name)) {
+      Files.createFile(path);
+    }
+  }
+
+  void unblockExtents(String name) throws IOException {
+    for (Path path : extentDirectories(name)) {
+      Files.delete(path);
+      Files.createDirectories(path);
+    }
+  }
+
+  private List<Path> extentDirectories(String name) {
+    Path extents = directory.resolve(name).resolve(DataParts.EXTENTS);
+    return IntStream.range(0, 256).mapToObj(i -> extents.resolve("%02x".formatted(i))).toList();
+  }
+
+  @Override
+  public void close() {
+    channels.values().forEach(ManagedChannel::shutdownNow);
+    starts.shutdownNow();
+    starts.close();
+    for (Future<Node> node : nodes.values()) {
+      if (node.state() == Future.State.SUCCESS) {
+        node.resultNow().close();
+      }
+    }
+  }
+}
