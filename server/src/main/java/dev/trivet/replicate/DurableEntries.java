@@ -2,7 +2,9 @@ package dev.trivet.replicate;
 
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  * it: though the first write may still wait for the disk, or have failed. A leader sends entries
  * again whenever an answer is late.
  *
+ * <p>After a truncation, Ratis also reports a write as done before the flush if an earlier entry
+ * with the same index had been flushed. Its flush index is correct, so the response waits for that.
+ *
  * <p>Invariant: an answer that entries were taken leaves the node only when every write that was
- * begun before them has ended, and none has failed.
+ * begun before them has ended, none has failed, and the log is flushed up to the last of them.
  *
  * <p>Safe for any thread.
  */
@@ -23,6 +28,9 @@ final class DurableEntries {
   interface Log {
     CompletableFuture<AppendEntriesReplyProto> append() throws Throwable;
   }
+
+  /** The flush index is polled at doubling intervals up to this one: 33 seconds in total. */
+  private static final long MAX_POLL_MILLIS = 1 << 14;
 
   private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
   private volatile boolean isFailed;
@@ -49,8 +57,13 @@ final class DurableEntries {
     latest = CompletableFuture.completedFuture(null);
   }
 
-  /** The answer to entries; failed when the log has failed. */
-  CompletableFuture<AppendEntriesReplyProto> append(Log log) throws Throwable {
+  /**
+   * The answer to entries; failed when the log has failed.
+   *
+   * @param flushIndex the last index of the log that is on disk
+   */
+  CompletableFuture<AppendEntriesReplyProto> append(Log log, LongSupplier flushIndex)
+      throws Throwable {
     CompletableFuture<Void> written = new CompletableFuture<>();
     CompletableFuture<Void> before;
     synchronized (this) {
@@ -74,7 +87,7 @@ final class DurableEntries {
     return answer.thenCompose(
         reply ->
             reply.getResult() == AppendResult.SUCCESS
-                ? before.thenApply(_ -> checked(reply))
+                ? before.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
                 : CompletableFuture.completedFuture(reply));
   }
 
@@ -90,10 +103,21 @@ final class DurableEntries {
     }
   }
 
-  private AppendEntriesReplyProto checked(AppendEntriesReplyProto reply) {
+  /** The wait is bounded because a later leader may remove the entries again. */
+  private CompletableFuture<AppendEntriesReplyProto> whenFlushed(
+      AppendEntriesReplyProto reply, LongSupplier flushIndex, long pollMillis) {
     if (isFailed) {
-      throw new CompletionException(new IOException("the log of this node has failed"));
+      return CompletableFuture.failedFuture(new IOException("the log of this node has failed"));
     }
-    return reply;
+    if (flushIndex.getAsLong() >= reply.getMatchIndex()) {
+      return CompletableFuture.completedFuture(reply);
+    }
+    if (pollMillis > MAX_POLL_MILLIS) {
+      return CompletableFuture.failedFuture(
+          new IOException("the log was not flushed up to entry " + reply.getMatchIndex()));
+    }
+    Executor later = CompletableFuture.delayedExecutor(pollMillis, TimeUnit.MILLISECONDS);
+    return CompletableFuture.runAsync(() -> {}, later)
+        .thenCompose(_ -> whenFlushed(reply, flushIndex, 2 * pollMillis));
   }
 }

@@ -93,7 +93,7 @@ final class IncomingCalls implements InvocationHandler {
       RaftServer.Division division =
           server.getDivision(ProtoUtils.toRaftGroupId(from.getRaftGroupId()));
       LearnerTimer.endBefore(request, division);
-      return append(method, withTrueCommit(withInitializing(request, division)));
+      return append(method, withTrueCommit(withInitializing(request, division)), division);
     }
     if (arguments[0] instanceof InstallSnapshotRequestProto request && request.hasSnapshotChunk()) {
       return install(method, arguments, request);
@@ -129,12 +129,15 @@ final class IncomingCalls implements InvocationHandler {
   }
 
   /** Who is told of a term is told of a vote as well. */
-  private @Nullable Object append(Method method, AppendEntriesRequestProto request)
+  private @Nullable Object append(
+      Method method, AppendEntriesRequestProto request, RaftServer.Division division)
       throws Throwable {
     if (!method.getReturnType().equals(CompletableFuture.class)) {
       throw new UnsupportedOperationException("entries are taken without waiting for the disk");
     }
-    return request.getEntriesCount() == 0 ? told(request) : entries.append(() -> told(request));
+    return request.getEntriesCount() == 0
+        ? told(request)
+        : entries.append(() -> told(request), () -> division.getRaftLog().getFlushIndex());
   }
 
   private CompletableFuture<AppendEntriesReplyProto> told(AppendEntriesRequestProto request)

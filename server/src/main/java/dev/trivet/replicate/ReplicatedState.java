@@ -226,7 +226,10 @@ final class ReplicatedState extends BaseStateMachine {
   /** An entry of Raft's own: a configuration, or a new leader's first. */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    advance(term, index);
+    // A read barrier must not pass an entry that could not be applied.
+    if (!isBroken) {
+      advance(term, index);
+    }
   }
 
   private void advance(long term, long index) {

@@ -43,6 +43,19 @@ final class BrokenApplyTest {
     }
   }
 
+  @Test
+  void aNewLeadersFirstEntryDoesNotRaiseTheAppliedIndexPastAFailedEntry() {
+    try (Store store = Store.open(folder, StoreOptions.DEFAULT)) {
+      ReplicatedState state = state(store, new ArrayList<>());
+      state.notifyTermIndexUpdated(1, 0);
+      assertThat(state.applyTransaction(entry(state, 1))).isCompletedExceptionally();
+
+      state.notifyTermIndexUpdated(2, 2);
+
+      assertThat(state.getLastAppliedTermIndex().getIndex()).isZero();
+    }
+  }
+
   /** The first could not be renamed to its place. */
   @Test
   void aSnapshotIsTakenInAfterOneThatCouldNotBePutInPlace() {

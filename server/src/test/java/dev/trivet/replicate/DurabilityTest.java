@@ -32,6 +32,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.ProtoUtils;
@@ -353,7 +354,12 @@ final class DurabilityTest {
   private RaftServer follower() {
     RaftPeer self = RaftPeer.newBuilder().setId(SELF).build();
     RaftServer.Division division =
-        standIn(RaftServer.Division.class, _ -> standIn(RaftConfiguration.class, _ -> self));
+        standIn(
+            RaftServer.Division.class,
+            method ->
+                method.equals("getRaftLog")
+                    ? standIn(RaftLog.class, _ -> 0L)
+                    : standIn(RaftConfiguration.class, _ -> self));
     return server(
         method ->
             switch (method) {
