@@ -37,6 +37,8 @@ interface Home {
 
     @Override
     public void replaceWith(Path checkpoint) throws IOException {
+      // First, because the replacement deletes the old store.
+      FormatCheck.requireReadable(checkpoint);
       new Replacement(directory).with(checkpoint);
     }
 

@@ -71,11 +71,22 @@ final class Marks {
       writeFormat(open, null);
     } else if (format[0] == FORMAT_WITH_PAST) {
       takePastOutOfHash(open);
-    } else if (format[0] < StoreFormat.BASE || format[0] > StoreFormat.NEWEST) {
+    } else {
+      requireReadable(format[0], directory);
+    }
+  }
+
+  /**
+   * Checks that this version can open a store of that format.
+   *
+   * @throws dev.trivet.errors.TrivetException DATA_TOO_NEW or DATA_TOO_OLD
+   */
+  static void requireReadable(byte format, Path directory) {
+    if (format < FORMAT_WITH_PAST || format > StoreFormat.NEWEST) {
       String text =
           "the store in %s has format %d, this version reads formats up to %d"
-              .formatted(directory, format[0], StoreFormat.NEWEST);
-      throw (format[0] > StoreFormat.NEWEST ? ErrorCode.DATA_TOO_NEW : ErrorCode.DATA_TOO_OLD)
+              .formatted(directory, format, StoreFormat.NEWEST);
+      throw (format > StoreFormat.NEWEST ? ErrorCode.DATA_TOO_NEW : ErrorCode.DATA_TOO_OLD)
           .exception(text);
     }
   }

@@ -8,11 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -63,6 +66,7 @@ final class OpenDatabase implements OpenTables {
   private final List<RocksObject> owned;
   private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
   private final ReadOptions newestOptions;
+  private final Map<Table, QueueHead> heads = QueueHead.ofAllQueues();
   private final Rows newest;
   private final FileJoiner joiner;
   private final Reclaimer reclaimer;
@@ -82,7 +86,14 @@ final class OpenDatabase implements OpenTables {
     this.families = families;
     this.owned = owned;
     this.newestOptions = new ReadOptions();
-    this.newest = new RocksRows(database, families, newestOptions, this::readFailure);
+    this.newest =
+        new RocksRows(
+            database,
+            families,
+            newestOptions,
+            heads,
+            database::getLatestSequenceNumber,
+            this::readFailure);
     this.joiner = new FileJoiner(database, families, this::notJoined);
     this.reclaimer = new Reclaimer(database, families, newest);
   }
@@ -143,16 +154,18 @@ final class OpenDatabase implements OpenTables {
       if (e instanceof RocksDBException broken && isCorruption(broken)) {
         throw damage(directory, broken);
       }
+      // RocksDB rejects a table that it was not asked to open, before the format can be read.
+      FormatCheck.requireKnownTables(directory);
       throw new StoreException("opening the store in " + directory + " failed", e);
     }
   }
 
-  private static boolean isCorruption(RocksDBException e) {
+  static boolean isCorruption(RocksDBException e) {
     Status status = e.getStatus();
     return status != null && status.getCode() == Status.Code.Corruption;
   }
 
-  private static TrivetException damage(Path directory, RocksDBException found) {
+  static TrivetException damage(Path directory, RocksDBException found) {
     return ErrorCode.DATA_CORRUPT.exception(
         "the store in " + directory + " is damaged: " + found.getMessage(), found);
   }
@@ -188,9 +201,11 @@ final class OpenDatabase implements OpenTables {
   public ReadView view(Runnable onClose) {
     Snapshot snapshot = database.getSnapshot();
     ReadOptions reading = new ReadOptions().setSnapshot(snapshot);
-    Rows rows = new RocksRows(database, families, reading, this::readFailure);
+    long sequence = snapshot.getSequenceNumber();
+    Rows rows =
+        new RocksRows(database, families, reading, heads, () -> sequence, this::readFailure);
     return new ReadView(
-        seen(snapshot.getSequenceNumber()).over(rows),
+        seen(sequence).over(rows),
         () -> {
           database.releaseSnapshot(snapshot);
           reading.close();
@@ -216,8 +231,15 @@ final class OpenDatabase implements OpenTables {
   private final class BatchOfWrites implements Writes {
     private final WriteBatch writes = new WriteBatch();
 
+    /** The lowest key that this batch puts into each queue. */
+    private final Map<QueueHead, byte[]> enqueued = new HashMap<>();
+
     @Override
     public void put(Table table, byte[] key, byte[] value) {
+      QueueHead head = heads.get(table);
+      if (head != null) {
+        enqueued.merge(head, key.clone(), BinaryOperator.minBy(Arrays::compareUnsigned));
+      }
       try {
         writes.put(family(table), key, value);
       } catch (RocksDBException e) {
@@ -236,10 +258,13 @@ final class OpenDatabase implements OpenTables {
 
     @Override
     public void commit() {
+      enqueued.forEach(QueueHead::beginPut);
       try {
         database.write(withoutLog, writes);
       } catch (RocksDBException e) {
         throw new StoreException("writing failed", e);
+      } finally {
+        enqueued.keySet().forEach(head -> head.endPut(database.getLatestSequenceNumber()));
       }
     }
 
@@ -306,12 +331,12 @@ final class OpenDatabase implements OpenTables {
     try {
       long memory = database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
       long files = database.getAggregatedLongProperty("rocksdb.total-sst-files-size");
+      // Includes the live bytes of blob files.
       long liveFiles = database.getAggregatedLongProperty("rocksdb.estimate-live-data-size");
       long blobs = database.getAggregatedLongProperty("rocksdb.total-blob-file-size");
-      long liveBlobs = database.getAggregatedLongProperty("rocksdb.live-blob-file-size");
       // The first rows lie in what a memtable has from its beginning, which is not counted.
       long total = Math.max(1, memory + files + blobs);
-      return new Store.Size(total, Math.clamp(memory + liveFiles + liveBlobs, 1, total));
+      return new Store.Size(total, Math.clamp(memory + liveFiles, 1, total));
     } catch (RocksDBException e) {
       throw new StoreException("asking for the tables' sizes failed", e);
     }

@@ -2,18 +2,23 @@ package dev.trivet.store;
 
 import java.util.Arrays;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 
 /** Reads of RocksDB with given options (a snapshot or the newest). */
 final class RocksRows implements Rows {
   private final RocksDB database;
   private final Map<Table, ColumnFamilyHandle> families;
   private final ReadOptions options;
+  private final Map<Table, QueueHead> heads;
+  private final LongSupplier sequence;
   private final Failure failure;
 
   /** Makes of what RocksDB says of a read that failed what the reader is told. */
@@ -21,14 +26,21 @@ final class RocksRows implements Rows {
     StoreException of(String what, RocksDBException cause);
   }
 
+  /**
+   * @param sequence returns the sequence number of the last write that these options see
+   */
   RocksRows(
       RocksDB database,
       Map<Table, ColumnFamilyHandle> families,
       ReadOptions options,
+      Map<Table, QueueHead> heads,
+      LongSupplier sequence,
       Failure failure) {
     this.database = database;
     this.families = families;
     this.options = options;
+    this.heads = heads;
+    this.sequence = sequence;
     this.failure = failure;
   }
 
@@ -43,13 +55,28 @@ final class RocksRows implements Rows {
 
   @Override
   public Cursor scan(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
-    return new Walk(
-        database.newIterator(family(table), options), fromInclusive, toExclusive, false);
+    QueueHead queue = heads.get(table);
+    if (queue == null) {
+      return new Walk(family(table), fromInclusive, toExclusive, false);
+    }
+    // Read before the head, so that the head reflects every put up to this number.
+    long earliest = sequence.getAsLong();
+    byte[] head = queue.at(earliest);
+    if (head == null) {
+      return new Walk(family(table), fromInclusive, fromInclusive, false);
+    }
+    if (Arrays.compareUnsigned(fromInclusive, head) > 0) {
+      return new Walk(family(table), fromInclusive, toExclusive, false);
+    }
+    Walk walk = new Walk(family(table), head, toExclusive, false);
+    long latest = sequence.getAsLong();
+    walk.onFirstStep = first -> queue.raise(first, earliest, latest);
+    return walk;
   }
 
   @Override
   public Cursor scanBackward(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
-    return new Walk(database.newIterator(family(table), options), fromInclusive, toExclusive, true);
+    return new Walk(family(table), fromInclusive, toExclusive, true);
   }
 
   private ColumnFamilyHandle family(Table table) {
@@ -61,6 +88,10 @@ final class RocksRows implements Rows {
   }
 
   private final class Walk implements Cursor {
+    /** Without a bound, RocksDB visits every tombstone up to the next live row beyond the range. */
+    private final @Nullable Slice bound;
+
+    private final @Nullable ReadOptions bounded;
     private final RocksIterator iterator;
     private final byte[] from;
     private final byte @Nullable [] to;
@@ -68,8 +99,20 @@ final class RocksRows implements Rows {
     private boolean started;
     private byte[] key = new byte[0];
 
-    Walk(RocksIterator iterator, byte[] from, byte @Nullable [] to, boolean backward) {
-      this.iterator = iterator;
+    /** Receives the first key, or the end of the range if it has no rows. */
+    private @Nullable Consumer<byte @Nullable []> onFirstStep;
+
+    Walk(ColumnFamilyHandle family, byte[] from, byte @Nullable [] to, boolean backward) {
+      byte[] end = backward ? from : to;
+      if (end == null) {
+        bound = null;
+        bounded = null;
+      } else {
+        bound = new Slice(end);
+        ReadOptions copy = new ReadOptions(options);
+        bounded = backward ? copy.setIterateLowerBound(bound) : copy.setIterateUpperBound(bound);
+      }
+      this.iterator = database.newIterator(family, bounded == null ? options : bounded);
       this.from = from;
       this.to = to;
       this.backward = backward;
@@ -77,6 +120,15 @@ final class RocksRows implements Rows {
 
     @Override
     public boolean next() {
+      boolean hasRow = advance();
+      if (onFirstStep != null) {
+        onFirstStep.accept(hasRow ? key : to);
+        onFirstStep = null;
+      }
+      return hasRow;
+    }
+
+    private boolean advance() {
       step();
       if (!iterator.isValid()) {
         try {
@@ -130,6 +182,12 @@ final class RocksRows implements Rows {
     @Override
     public void close() {
       iterator.close();
+      if (bounded != null) {
+        bounded.close();
+      }
+      if (bound != null) {
+        bound.close();
+      }
     }
   }
 }

@@ -35,6 +35,26 @@ final class ReclaimTest {
   }
 
   @Test
+  void valuesInBlobFilesCountOnceInTheLiveSize() {
+    try (OpenTables tables = OpenDatabase.open(folder, StoreOptions.DEFAULT, _ -> {})) {
+      // Overwritten rows keep the total, which caps the live size, well above it.
+      fill(tables);
+      fill(tables);
+      fill(tables);
+      long before = tables.size().live();
+      byte[] value = new byte[BYTES];
+      new Random(1).nextBytes(value);
+      try (OpenTables.Writes writes = tables.begin()) {
+        writes.put(Table.INLINE, new byte[] {1}, value);
+        writes.commit();
+      }
+      tables.flush();
+
+      assertThat(tables.size().live() - before).isBetween(BYTES * 9L / 10, BYTES * 11L / 10);
+    }
+  }
+
+  @Test
   void noMoreIsWrittenThanTheDiskCanSpareUntilTheOldFilesGo() {
     try (OpenTables tables = OpenDatabase.open(folder, StoreOptions.DEFAULT, _ -> {})) {
       fill(tables);
