@@ -15,6 +15,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.util.AsciiString;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +70,7 @@ public final class ClientPort implements AutoCloseable {
   private final AnswerLimit answers;
   private final Duration silence;
   private final @Nullable HandlerRegistry otherwise;
+  private final InboundLimits limits;
   private @Nullable Running running;
 
   private record Running(Server server, HttpConnections connections, ExecutorService calls) {}
@@ -85,17 +88,29 @@ public final class ClientPort implements AutoCloseable {
    * @param certificates null: it speaks in the clear
    */
   public ClientPort(InetSocketAddress address, @Nullable Certificates certificates, Served served) {
-    this(address, certificates, served, AnswerLimit.ofHeap(READS), SILENCE, null);
+    this(
+        address,
+        certificates,
+        served,
+        AnswerLimit.ofHeap(READS),
+        SILENCE,
+        InboundLimits.PROCESS,
+        null);
   }
 
   /** A port in the clear with another limit of what waits to be read. */
   ClientPort(InetSocketAddress address, Served served, AnswerLimit answers) {
-    this(address, null, served, answers, SILENCE, null);
+    this(address, null, served, answers, SILENCE, InboundLimits.PROCESS, null);
   }
 
   /** A port in the clear that pings sooner. */
   ClientPort(InetSocketAddress address, Served served, Duration silence) {
-    this(address, null, served, AnswerLimit.ofHeap(READS), silence, null);
+    this(address, null, served, AnswerLimit.ofHeap(READS), silence, InboundLimits.PROCESS, null);
+  }
+
+  /** A plaintext port with its own inbound limits. */
+  ClientPort(InetSocketAddress address, Served served, InboundLimits limits) {
+    this(address, null, served, AnswerLimit.ofHeap(READS), SILENCE, limits, null);
   }
 
   /**
@@ -115,6 +130,7 @@ public final class ClientPort implements AutoCloseable {
         new Served(List.of(), List.of(), handlers, Map.of()),
         AnswerLimit.ofHeap(READS),
         SILENCE,
+        InboundLimits.PROCESS,
         calls);
   }
 
@@ -124,9 +140,11 @@ public final class ClientPort implements AutoCloseable {
       Served served,
       AnswerLimit answers,
       Duration silence,
+      InboundLimits limits,
       @Nullable HandlerRegistry otherwise) {
     this.answers = answers;
     this.silence = silence;
+    this.limits = limits;
     this.address = address;
     this.certificates = certificates;
     this.served = served;
@@ -195,6 +213,7 @@ public final class ClientPort implements AutoCloseable {
             .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(MIN_PING_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
+            .maxRstFramesPerWindow(limits.maxResets(), InboundLimits.RESET_WINDOW_SECONDS)
             .maxInboundMessageSize(MAX_BODY_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION);
     served
@@ -212,10 +231,18 @@ public final class ClientPort implements AutoCloseable {
 
   private InternalProtocolNegotiator.ProtocolNegotiator negotiator(
       HttpConnections connections, Executor calls) {
-    FirstBytes bytes = new FirstBytes(connections);
+    FirstBytes bytes = new FirstBytes(connections, limits, singleRequestPaths());
     return certificates == null
         ? bytes
         : new Encryption(TlsContexts.ofClientPort(certificates), bytes, calls);
+  }
+
+  private Set<AsciiString> singleRequestPaths() {
+    return served.services().stream()
+        .flatMap(service -> service.bindService().getServiceDescriptor().getMethods().stream())
+        .filter(method -> method.getType().clientSendsOneMessage())
+        .map(method -> AsciiString.of("/" + method.getFullMethodName()))
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   private Set<String> promptCalls() {

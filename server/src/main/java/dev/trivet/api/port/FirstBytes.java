@@ -15,6 +15,7 @@ import io.netty.util.AsciiString;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +36,13 @@ final class FirstBytes implements InternalProtocolNegotiator.ProtocolNegotiator 
   private final InternalProtocolNegotiator.ProtocolNegotiator grpc =
       InternalProtocolNegotiators.serverPlaintext();
   private final HttpConnections connections;
+  private final InboundLimits limits;
+  private final Set<AsciiString> singleRequestPaths;
 
-  FirstBytes(HttpConnections connections) {
+  FirstBytes(
+      HttpConnections connections, InboundLimits limits, Set<AsciiString> singleRequestPaths) {
+    this.limits = limits;
+    this.singleRequestPaths = singleRequestPaths;
     this.connections = connections;
   }
 
@@ -47,7 +53,8 @@ final class FirstBytes implements InternalProtocolNegotiator.ProtocolNegotiator 
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
-    return new Decider(() -> grpc.newHandler(http2), connections);
+    GrpcInboundBytes.install(http2, limits, singleRequestPaths);
+    return new Decider(() -> grpc.newHandler(http2), connections, limits);
   }
 
   @Override
@@ -63,11 +70,13 @@ final class FirstBytes implements InternalProtocolNegotiator.ProtocolNegotiator 
   private static final class Decider extends ByteToMessageDecoder {
     private final GrpcStart grpc;
     private final HttpConnections connections;
+    private final InboundLimits limits;
     // gRPC's signal that the connection is ready for negotiation; it must reach gRPC's handler.
     private ProtocolNegotiationEvent ready = InternalProtocolNegotiationEvent.getDefault();
     private @Nullable ScheduledFuture<?> deadline;
 
-    Decider(GrpcStart grpc, HttpConnections connections) {
+    Decider(GrpcStart grpc, HttpConnections connections, InboundLimits limits) {
+      this.limits = limits;
       this.grpc = grpc;
       this.connections = connections;
     }
@@ -76,6 +85,9 @@ final class FirstBytes implements InternalProtocolNegotiator.ProtocolNegotiator 
     public void handlerAdded(ChannelHandlerContext context) {
       deadline =
           context.executor().schedule(() -> close(context), DEADLINE_SECONDS, TimeUnit.SECONDS);
+      if (!limits.admit(context.channel())) {
+        close(context);
+      }
     }
 
     private static void close(ChannelHandlerContext context) {

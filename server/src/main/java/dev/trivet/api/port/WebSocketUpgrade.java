@@ -87,6 +87,8 @@ final class WebSocketUpgrade {
     pipeline.remove(HttpServerKeepAliveHandler.class);
     pipeline.remove(HttpBodies.class);
     String codec = pipeline.context(HttpServerCodec.class).name();
+    WebSocketInboundBytes counter = new WebSocketInboundBytes(InboundLimits.of(context.channel()));
+    pipeline.addAfter(codec, null, counter.completions());
     pipeline.addAfter(codec, null, new WebSocketFrameAggregator(ClientPort.MAX_BODY_BYTES));
     pipeline.addAfter(
         codec,
@@ -96,6 +98,7 @@ final class WebSocketUpgrade {
                 .maxFramePayloadLength(ClientPort.MAX_BODY_BYTES)
                 .allowExtensions(false)
                 .build()));
+    pipeline.addAfter(codec, null, counter);
     pipeline.addAfter(codec, null, new WebSocket13FrameEncoder(false));
     pipeline.addAfter(context.name(), null, connection);
     pipeline.remove(context.name());
