@@ -59,6 +59,7 @@ final class BenchChurnCommand implements Callable<Integer> {
   @Option(
       names = "--compact-every",
       paramLabel = "SECONDS",
+      converter = Seconds.Fractional.class,
       defaultValue = "60",
       description = "To where the store was as long before (${DEFAULT-VALUE}).")
   private double compactEvery;
@@ -66,6 +67,7 @@ final class BenchChurnCommand implements Callable<Integer> {
   @Option(
       names = "--progress-every",
       paramLabel = "SECONDS",
+      converter = Seconds.Fractional.class,
       defaultValue = "5",
       description = "Watchers ask for progress; 0: they wait to be told (${DEFAULT-VALUE}).")
   private double progressEvery;
@@ -73,6 +75,7 @@ final class BenchChurnCommand implements Callable<Integer> {
   @Option(
       names = "--sample-every",
       paramLabel = "SECONDS",
+      converter = Seconds.Fractional.class,
       defaultValue = "10",
       description = "A row of results (${DEFAULT-VALUE}).")
   private double sampleEvery;

@@ -21,10 +21,18 @@ final class BenchOptions {
   // The load generators have connections of their own; only the way in is the same.
   @Mixin private final Connection connection = new Connection();
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Counted (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      converter = Seconds.Fractional.class,
+      defaultValue = "10",
+      description = "Counted (${DEFAULT-VALUE}).")
   private double seconds;
 
-  @Option(names = "--warmup", defaultValue = "5", description = "Not counted (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warmup",
+      converter = Seconds.Fractional.class,
+      defaultValue = "5",
+      description = "Not counted (${DEFAULT-VALUE}).")
   private double warmup;
 
   @Option(

@@ -7,11 +7,13 @@ import dev.trivet.proto.blobs.Manifest;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,13 +25,16 @@ import picocli.CommandLine.Parameters;
     description = "Copy a file into a bucket, or a blob into a file.",
     footer = {
       "Exactly one of SRC and DST is a blob, written trivet:BUCKET/KEY; the other is a file,",
-      "or '-' for standard input or output. A DST that is a folder or ends with '/' keeps the",
-      "name of SRC. A file appears under its name only when it is whole and its SHA-256 was",
-      "compared.",
+      "a pipe, or '-' for standard input or output. A DST that is a directory or ends with '/'",
+      "keeps the name of SRC; missing directories are created. A file appears under its name",
+      "only when it is whole and its SHA-256 was compared. Write a file whose name begins",
+      "with 'trivet:' or '-' as ./NAME.",
       "Example: trivet blob cp --create-bucket photo.jpg trivet:photos/2026/"
     })
 final class BlobCpCommand implements Callable<Integer> {
   private static final String STANDARD = "-";
+  private static final Set<String> STANDARD_OUTPUT =
+      Set.of(STANDARD, "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1");
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
@@ -70,8 +75,14 @@ final class BlobCpCommand implements Callable<Integer> {
   private void upload(TrivetClient client, BlobAddress place) throws IOException {
     boolean isStandard = source.equals(STANDARD);
     Path file = Path.of(source);
-    if (!isStandard && !Files.isRegularFile(file)) {
-      throw ErrorCode.NO_ENTRY.exception("'" + source + "' is no file");
+    if (!isStandard && (!Files.exists(file) || Files.isDirectory(file))) {
+      throw ErrorCode.NO_ENTRY.exception("'" + source + "' is no file" + whyNoFile(file));
+    }
+    if (source.matches("/dev/stdin|/(dev|proc/self)/fd/[0-9]+")
+        && (place.key().isEmpty() || place.key().endsWith("/"))
+        && !Files.isRegularFile(file)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the pipe " + source + " has no name: give DST a key, " + place + "KEY");
     }
     BlobAddress target =
         isStandard ? place : place.orWithin(String.valueOf(file.toAbsolutePath().getFileName()));
@@ -88,25 +99,52 @@ final class BlobCpCommand implements Callable<Integer> {
             .setKey(target.key())
             .setContentType(contentType)
             .build();
-    Manifest stored =
-        isStandard
-            ? client.blobs().put(header, System.in)
-            : client.blobs().put(header, () -> Files.newInputStream(file));
-    tell("stored " + target, stored);
+    tell(
+        "stored " + target,
+        isStandard ? client.blobs().put(header, System.in) : put(client, header, file));
+  }
+
+  private String whyNoFile(Path file) {
+    if (Files.isDirectory(file)) {
+      return ": it is a directory, and cp copies one file";
+    }
+    // Java replaces the bytes of an argument that are not UTF-8.
+    return source.contains("\uFFFD") ? ": if its name is not UTF-8, use '-' and < FILE" : "";
+  }
+
+  /** A pipe or a device gets one attempt: a retry would store only what is left in it. */
+  private static Manifest put(TrivetClient client, PutBlobHeader header, Path file)
+      throws IOException {
+    if (Files.isRegularFile(file)) {
+      return client.blobs().put(header, () -> Files.newInputStream(file));
+    }
+    try (InputStream content = Files.newInputStream(file)) {
+      return client.blobs().put(header, content);
+    }
   }
 
   private void download(TrivetClient client, BlobAddress blob) throws IOException {
-    if (destination.equals(STANDARD)) {
+    if (STANDARD_OUTPUT.contains(destination)) {
       toStandardOutput(client, blob);
       return;
     }
     // Not normalized: behind a link ".." is another folder than before it.
     Path file = Path.of(destination).toAbsolutePath();
     if (Files.isDirectory(file) || destination.endsWith("/")) {
+      if (Set.of("", ".", "..").contains(blob.lastName())) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "the key of " + blob + " does not end with a file name: give DST one");
+      }
       file = file.resolve(blob.lastName());
     }
     if (file.getFileName() == null) {
       throw ErrorCode.INVALID_ARGUMENT.exception("'" + destination + "' is no place for a file");
+    }
+    Path directory = file.getParent();
+    if (directory != null && !Files.exists(directory)) {
+      // A blob that is missing must not leave new directories behind.
+      var _ = client.blobs().head(blob.bucket(), blob.key());
+      Files.createDirectories(directory);
     }
     Manifest manifest =
         Received.into(file, out -> client.blobs().get(blob.bucket(), blob.key(), out));

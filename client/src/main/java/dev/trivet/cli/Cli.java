@@ -1,6 +1,7 @@
 package dev.trivet.cli;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.settings.ArgumentFiles;
 import dev.trivet.settings.Settings;
 import java.security.Security;
 import java.util.List;
@@ -106,16 +107,15 @@ public final class Cli {
     Security.setProperty(NAME_SECONDS, "5");
     System.setProperty(NAME_SECONDS, System.getProperty(NAME_SECONDS, "5"));
     String output = environment.get("TRIVET_OUTPUT");
+    String[] expanded;
     try {
       var _ = Settings.apply(commandLine, arguments, environment, all);
+      // Stack files give a node its options in a file.
+      expanded = isServe(arguments) ? ArgumentFiles.expand(arguments) : arguments;
     } catch (TrivetException e) {
       return Errors.tell(commandLine.getErr(), e, arguments, output);
     }
-    if (isServe(arguments)) {
-      // Stack files give a node its options in a file.
-      commandLine.setExpandAtFiles(true);
-    }
-    int code = commandLine.execute(arguments);
+    int code = commandLine.execute(expanded);
     if (code != 0) {
       return code;
     }

@@ -1,12 +1,14 @@
 package dev.trivet.cli;
 
 import dev.trivet.bench.wire.Access;
+import dev.trivet.client.Endpoints;
 import dev.trivet.client.Failures;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthenticateRequest;
+import dev.trivet.settings.InputText;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +29,7 @@ final class Connection {
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
+      converter = Seconds.Fractional.class,
       defaultValue = "5",
       description = "Longest wait for an answer, repetitions included (${DEFAULT-VALUE}).")
   private double timeoutSeconds;
@@ -34,8 +37,9 @@ final class Connection {
   @Mixin private final LoginOptions login = new LoginOptions();
   @Mixin private final TlsOptions tls = new TlsOptions();
 
+  /** Each as HOST:PORT. */
   List<String> endpoints() {
-    return endpoints;
+    return Endpoints.parse(endpoints).addresses();
   }
 
   /**
@@ -48,7 +52,7 @@ final class Connection {
 
   /** To one of the endpoints alone. */
   TrivetClient connect(String endpoint) {
-    return connect(List.of(endpoint));
+    return connect(List.of(Endpoints.parse(endpoints).scheme() + endpoint));
   }
 
   private TrivetClient connect(List<String> chosen) {
@@ -76,21 +80,29 @@ final class Connection {
     login.whenGiven(
         (name, password) -> {
           try (TrivetClient asking = client.connect()) {
-            token.set(
-                AuthGrpc.newBlockingStub(asking.channel())
-                    .authenticate(
-                        AuthenticateRequest.newBuilder()
-                            .setName(name)
-                            .setPassword(password)
-                            .build())
-                    .getToken());
-          } catch (StatusRuntimeException e) {
-            TrivetException failure = Failures.of(e, false);
-            if (failure.code() != ErrorCode.AUTH_NOT_ENABLED) {
-              throw failure;
-            }
+            token.set(token(asking, name, password));
           }
         });
     return new Access(client.tls(), token.get());
+  }
+
+  /** Empty if authentication is off. Retries with the trimmed password, as the library does. */
+  private static String token(TrivetClient client, String name, String password) {
+    try {
+      return AuthGrpc.newBlockingStub(client.channel())
+          .authenticate(
+              AuthenticateRequest.newBuilder().setName(name).setPassword(password).build())
+          .getToken();
+    } catch (StatusRuntimeException e) {
+      TrivetException failure = Failures.of(e, false);
+      if (failure.code() == ErrorCode.AUTH_NOT_ENABLED) {
+        return "";
+      }
+      String trimmed = InputText.trim(password);
+      if (failure.code() == ErrorCode.AUTH_FAILED && !trimmed.equals(password)) {
+        return token(client, name, trimmed);
+      }
+      throw failure;
+    }
   }
 }

@@ -29,7 +29,11 @@ final class LeaseCommand {
   int grant(
       @Mixin Connection connection,
       @Mixin Output output,
-      @Parameters(paramLabel = "SECONDS", description = "Time to live, at least 1.") long seconds,
+      @Parameters(
+              paramLabel = "SECONDS",
+              converter = Seconds.Whole.class,
+              description = "Time to live, at least 1.")
+          long seconds,
       @Option(names = "--id", paramLabel = ID, defaultValue = "0", description = "Default: random.")
           String id) {
     try (TrivetClient client = connection.connect()) {
@@ -64,7 +68,11 @@ final class LeaseCommand {
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = ID, description = "The lease.") String id,
-      @Option(names = "--seconds", description = "End after so long; 0 is never.") long seconds)
+      @Option(
+              names = "--seconds",
+              converter = Seconds.Whole.class,
+              description = "End after so long; 0 is never.")
+          long seconds)
       throws InterruptedException {
     try (TrivetClient client = connection.connect()) {
       LeaseTimeToLiveResponse found = timeToLive(client, id, false);

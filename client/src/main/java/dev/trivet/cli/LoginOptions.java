@@ -2,8 +2,8 @@ package dev.trivet.cli;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.settings.InputText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +70,7 @@ final class LoginOptions {
               .formatted(name));
     }
     try {
-      return Files.readString(file).replaceFirst("\\R\\z", "");
+      return InputText.read(file).replaceFirst("\\R\\z", "");
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the password file " + file + " cannot be read: " + e, e);

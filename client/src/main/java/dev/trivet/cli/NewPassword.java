@@ -1,8 +1,7 @@
 package dev.trivet.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.settings.InputText;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,7 +56,7 @@ final class NewPassword {
     if (bytes.length > MAX_BYTES) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a password has at most " + MAX_BYTES + " bytes");
     }
-    return new String(bytes, UTF_8).replace("\uFEFF", "").strip();
+    return new String(bytes, InputText.charsetOf(bytes)).replace("\uFEFF", "").strip();
   }
 
   private static String prompt(Console console) {

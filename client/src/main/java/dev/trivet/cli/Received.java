@@ -38,16 +38,18 @@ final class Received {
    * @param named where it is wanted; a link is followed
    */
   static <A> A into(Path named, Content<A> content) throws IOException {
-    Path file = followed(named);
+    // The kernel follows the links here: those in /dev/fd lead to pipes, which have no path.
     PosixFileAttributes old =
-        Files.exists(file) ? Files.readAttributes(file, PosixFileAttributes.class) : null;
+        Files.exists(named) ? Files.readAttributes(named, PosixFileAttributes.class) : null;
     if (old != null && !old.isRegularFile()) {
-      try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
+      try (OutputStream out = Files.newOutputStream(named, StandardOpenOption.WRITE)) {
         return content.writeTo(out);
       }
     }
+    Path file = followed(named);
     String random = Long.toHexString(ThreadLocalRandom.current().nextLong());
-    Path part = file.resolveSibling("." + file.getFileName() + "." + random + ".part");
+    // Without the file's own name, which may already be as long as a name can be.
+    Path part = file.resolveSibling(".trivet-" + random + ".part");
     try {
       if (old == null) {
         Files.createFile(part);

@@ -12,6 +12,7 @@ final class TurnOptions implements OfOneCommand {
   @Option(
       names = "--ttl",
       paramLabel = "SECONDS",
+      converter = Seconds.Whole.class,
       defaultValue = "10",
       description = "How long it outlives a holder that is cut off (${DEFAULT-VALUE}).")
   private long ttlSeconds;
@@ -19,6 +20,7 @@ final class TurnOptions implements OfOneCommand {
   @Option(
       names = "--wait",
       paramLabel = "SECONDS",
+      converter = Seconds.Whole.class,
       defaultValue = "0",
       description = "How long to wait for it at most; 0 is without end.")
   private long waitSeconds;

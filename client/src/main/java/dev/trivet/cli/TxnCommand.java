@@ -1,7 +1,5 @@
 package dev.trivet.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.client.TrivetClient;
@@ -10,6 +8,7 @@ import dev.trivet.proto.etcd.KeyValue;
 import dev.trivet.proto.etcd.ResponseOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
+import dev.trivet.settings.InputText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,13 +76,13 @@ final class TxnCommand implements Callable<Integer> {
       throw ErrorCode.REQUEST_TOO_LARGE.exception(
           "the transaction is over " + LARGEST_BYTES + " bytes");
     }
-    String text = new String(read, UTF_8);
+    String text = new String(read, InputText.charsetOf(read));
     if (!isJson) {
       return TxnText.parse(text);
     }
     TxnRequest.Builder request = TxnRequest.newBuilder();
     try {
-      JsonFormat.parser().merge(text, request);
+      JsonFormat.parser().merge(InputText.withoutByteOrderMark(text), request);
     } catch (InvalidProtocolBufferException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception("no transaction in JSON: " + e.getMessage(), e);
     }

@@ -11,6 +11,7 @@ import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
+import dev.trivet.settings.InputText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -28,7 +29,7 @@ final class TxnText {
 
   static TxnRequest parse(String text) {
     List<List<String>> parts = new ArrayList<>(List.of(new ArrayList<>()));
-    for (String line : text.lines().toList()) {
+    for (String line : InputText.withoutByteOrderMark(text).lines().toList()) {
       if (line.isBlank()) {
         parts.add(new ArrayList<>());
       } else {

@@ -54,13 +54,14 @@ public final class Failures {
       for (ErrorCode code : ErrorCode.values()) {
         if (code.name().equals(name)) {
           byte[] message = trailers.get(MESSAGE);
-          return code.exception(message == null ? text : new String(message, UTF_8), failure);
+          return code.exception(
+              explained(message == null ? text : new String(message, UTF_8)), failure);
         }
       }
     }
     Optional<ErrorCode> refusal = refusalIn(text);
     if (refusal.isPresent()) {
-      return refusal.get().exception(text, failure);
+      return refusal.get().exception(explained(text), failure);
     }
     Status.Code status =
         isConnectionLost(failure.getStatus())
@@ -82,6 +83,13 @@ public final class Failures {
           default -> mayHaveApplied ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.INTERNAL;
         };
     return code.exception(text, failure);
+  }
+
+  /** etcd's text for a missing user does not name the cause. It stays last: see refusalIn. */
+  private static String explained(String text) {
+    return text.equals(ErrorCode.USER_EMPTY.text())
+        ? "authentication is on and no user was given: " + text
+        : text;
   }
 
   /** gRPC calls it unknown when a connection ends just as a call begins on it. */

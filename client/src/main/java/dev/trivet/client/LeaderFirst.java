@@ -5,6 +5,7 @@ import io.grpc.ConnectivityStateInfo;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.LoadBalancer;
 import io.grpc.Status;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
@@ -137,13 +138,25 @@ final class LeaderFirst extends LoadBalancer {
     Throwable cause = failed.getCause();
     for (Throwable at = cause; at != null; at = at.getCause()) {
       if (at instanceof CertificateException) {
-        return "TLS: the node's certificate is not trusted: " + at.getMessage();
+        return "TLS: the node's certificate is not trusted: "
+            + at.getMessage()
+            + " (--cacert must name the CA that signed it, and it must be valid for this host)";
+      }
+      if (at instanceof NotSslRecordException) {
+        return "TLS: the node does not use TLS on this port (leave out https://, --cacert and --cert)";
       }
       if (at instanceof SSLException && !(at.getCause() instanceof Exception)) {
         return "TLS: " + at.getMessage();
       }
     }
-    return cause == null ? failed.getDescription() : cause.getMessage();
+    String reason = cause == null ? failed.getDescription() : cause.getMessage();
+    // A TLS port gives a plain-text client no reason: it closes or resets the connection.
+    return reason != null
+            && (reason.startsWith("Network closed") || reason.contains("Connection reset"))
+        ? "the node closed the connection; if it uses TLS, give its CA with --cacert ("
+            + reason
+            + ")"
+        : reason;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.trivet.client;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.settings.InputText;
 
 /**
  * As whom a client speaks.
@@ -18,6 +19,11 @@ record Login(String user, String password) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the user's name is empty");
     }
     return new Login(user, password);
+  }
+
+  /** The same user with no byte order mark or white space around the password. */
+  Login trimmed() {
+    return new Login(user, InputText.trim(password));
   }
 
   boolean isSomebody() {

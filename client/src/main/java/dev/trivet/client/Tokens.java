@@ -113,15 +113,24 @@ final class Tokens {
   private CompletableFuture<Token> ask() {
     // Failures of another kind may pass at any moment.
     refusedNanos = System.nanoTime() - 2 * REFUSED.toNanos();
-    return authenticate
-        .apply(
-            AuthenticateRequest.newBuilder()
-                .setName(login.user())
-                .setPassword(login.password())
-                .build())
+    return authenticateAs(login)
+        .exceptionallyCompose(this::retryTrimmed)
         .thenApply(AuthenticateResponse::getToken)
         .thenApply(Token::new)
         .exceptionally(this::withoutToken);
+  }
+
+  private CompletableFuture<AuthenticateResponse> authenticateAs(Login as) {
+    return authenticate.apply(
+        AuthenticateRequest.newBuilder().setName(as.user()).setPassword(as.password()).build());
+  }
+
+  /** The password as given goes first, because spaces at its ends may belong to it. */
+  private CompletableFuture<AuthenticateResponse> retryTrimmed(Throwable failure) {
+    Login trimmed = login.trimmed();
+    return Waiting.errorOf(failure).code() == ErrorCode.AUTH_FAILED && !trimmed.equals(login)
+        ? authenticateAs(trimmed)
+        : CompletableFuture.failedFuture(failure);
   }
 
   private Token withoutToken(Throwable failure) {

@@ -89,7 +89,8 @@ public final class TrivetClient implements AutoCloseable {
    * A client of the nodes at these endpoints. Connections are made in the background: an endpoint
    * that cannot be reached shows in the calls.
    *
-   * @param endpoints each "host:port"; at least one
+   * @param endpoints each "host:port", "http://host:port" or, for TLS, "https://host:port"; at
+   *     least one
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if one is malformed or none is given
    */
   public static TrivetClient connect(List<String> endpoints) {
@@ -127,7 +128,8 @@ public final class TrivetClient implements AutoCloseable {
      * first call needs one, and again when nodes do not take it any more. While authentication is
      * off the user has no meaning. Without TLS the password can be read on the way.
      *
-     * <p>Calls fail with AUTH_FAILED when the password is wrong.
+     * <p>Calls fail with AUTH_FAILED when the password is wrong, both as it is and without a byte
+     * order mark and white space at its ends.
      *
      * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the name is empty
      */
@@ -188,8 +190,14 @@ public final class TrivetClient implements AutoCloseable {
      * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT for certificates that Java refuses
      */
     public @Nullable SslContext tls() {
+      Endpoints parsed = Endpoints.parse(endpoints);
+      if (parsed.isHttp() && encryption != null) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "an http:// endpoint means no TLS, but certificates are given: write https:// or"
+                + " HOST:PORT, or leave the certificates out");
+      }
       try {
-        return encryption == null ? null : encryption.build();
+        return encryption == null && !parsed.isHttps() ? null : encryption().build();
       } catch (SSLException e) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "Java's TLS refuses the certificates: " + e.getMessage(), e);
@@ -197,12 +205,13 @@ public final class TrivetClient implements AutoCloseable {
     }
 
     public TrivetClient connect() {
-      if (endpoints.isEmpty()) {
+      List<String> addresses = Endpoints.parse(endpoints).addresses();
+      if (addresses.isEmpty()) {
         throw ErrorCode.INVALID_ARGUMENT.exception("0 endpoints given, at least 1 is needed");
       }
       register();
       String target =
-          EndpointResolverProvider.target(endpoints.stream().map(Endpoint::parse).toList());
+          EndpointResolverProvider.target(addresses.stream().map(Endpoint::parse).toList());
       NettyChannelBuilder channel =
           NettyChannelBuilder.forTarget(target)
               .defaultLoadBalancingPolicy(LeaderFirstProvider.POLICY)

@@ -1,10 +1,8 @@
 package dev.trivet.settings;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
-import java.io.Reader;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -51,20 +49,27 @@ record SettingsFile(String name, Map<String, String> values) {
     return NONE;
   }
 
+  /** Spaces at the end of a password may belong to it; the login tries it both ways. */
+  private static String trimmed(String key, String value) {
+    boolean hasPassword = key.equals("password") || (key.equals("user") && value.contains(":"));
+    return hasPassword ? value : value.stripTrailing();
+  }
+
   private static SettingsFile read(Path file) {
     Map<String, String> values = new HashMap<>();
     Properties once =
         new Properties() {
           @Override
           public synchronized Object put(Object key, Object value) {
-            if (values.putIfAbsent(key.toString(), value.toString()) != null) {
+            if (values.putIfAbsent(key.toString(), trimmed(key.toString(), value.toString()))
+                != null) {
               throw ErrorCode.INVALID_ARGUMENT.exception(file + " sets '" + key + "' twice");
             }
             return super.put(key, value);
           }
         };
-    try (Reader reader = Files.newBufferedReader(file, UTF_8)) {
-      once.load(reader);
+    try {
+      once.load(new StringReader(InputText.withoutByteOrderMark(InputText.read(file))));
     } catch (IOException | IllegalArgumentException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read the settings of " + file + ": " + e, e);

@@ -79,6 +79,26 @@ final class ServeConfigTest {
     assertThat(run.text().lines()).contains("serve.name = n3  # flag --name");
   }
 
+  @Test
+  void anOptionsFileMayHaveAByteOrderMarkAndCarriageReturns() throws Exception {
+    Path file = folder.resolve("node.options");
+    String options =
+        """
+        --name n3
+        # a comment
+        --data "/srv/my data"
+        --raft h:1
+        --peer h:2
+        """;
+    Files.writeString(file, "\uFEFF" + options.replace("\n", " \r\n"));
+
+    Run run = run(Map.of(), "serve", "@" + file, "--client", "h:3", "--print-config");
+
+    assertThat(run.code()).as(run.text()).isZero();
+    assertThat(run.text().lines())
+        .contains("serve.name = n3  # flag --name", "serve.data = /srv/my data  # flag --data");
+  }
+
   /** Its log is a node's then, too. */
   @Test
   void theFileOfSettingsMayBeNamedBeforeTheCommand() throws Exception {

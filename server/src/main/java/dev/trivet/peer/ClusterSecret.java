@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSecret {
   /** No secret: every caller is let in. */
-  public static final ClusterSecret NONE = new ClusterSecret("");
+  public static final ClusterSecret NONE = new ClusterSecret("", List.of());
 
   /** The name of the metadata that carries it, on both ports between nodes. */
   public static final String HEADER = "trivet-secret";
@@ -26,14 +27,18 @@ public final class ClusterSecret {
   private static final int MIN_BYTES = 16;
   private static final int MAX_BYTES = 4096;
 
-  private final String token;
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-  private ClusterSecret(String token) {
+  private final String token;
+  private final List<String> accepted;
+
+  private ClusterSecret(String token, List<String> accepted) {
     this.token = token;
+    this.accepted = accepted;
   }
 
   /**
-   * Reads a secret; white space at both ends does not count.
+   * Reads a secret; white space at both ends and a byte order mark do not count.
    *
    * @throws TrivetException INVALID_ARGUMENT when the file cannot be read, or holds fewer than 16
    *     or more than 4,096 bytes
@@ -54,9 +59,19 @@ public final class ClusterSecret {
           "a cluster's secret has %d to %d bytes: got %d"
               .formatted(MIN_BYTES, MAX_BYTES, secret.length));
     }
+    // Older nodes count a byte order mark as a part of the secret. So a node sends the digest of
+    // its file as they compute it, and accepts the secret both with and without the mark.
+    String given = text.strip();
+    String plain = given.startsWith(BYTE_ORDER_MARK) ? given.substring(1).strip() : given;
+    String token = digest(given);
+    return new ClusterSecret(token, List.of(token, digest(plain), digest(BYTE_ORDER_MARK + plain)));
+  }
+
+  private static String digest(String secret) {
     try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(secret);
-      return new ClusterSecret(HexFormat.of().formatHex(digest));
+      return HexFormat.of()
+          .formatHex(
+              MessageDigest.getInstance("SHA-256").digest(secret.getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java runtime has SHA-256", e);
     }
@@ -73,11 +88,15 @@ public final class ClusterSecret {
 
   /** Whether a call that carries this may pass. Takes as long whatever it carries. */
   public boolean admits(@Nullable String carried) {
-    return isNone()
-        || (carried != null
-            && MessageDigest.isEqual(
-                token.getBytes(StandardCharsets.US_ASCII),
-                carried.getBytes(StandardCharsets.US_ASCII)));
+    if (isNone() || carried == null) {
+      return isNone();
+    }
+    byte[] bytes = carried.getBytes(StandardCharsets.US_ASCII);
+    boolean matches = false;
+    for (String known : accepted) {
+      matches |= MessageDigest.isEqual(known.getBytes(StandardCharsets.US_ASCII), bytes);
+    }
+    return matches;
   }
 
   /** Why a call did not pass. */

@@ -24,9 +24,12 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -65,6 +68,20 @@ final class SecretTest {
       }
       nodes.forEach(Node::close);
     }
+  }
+
+  @Test
+  void aByteOrderMarkDoesNotCountAndOlderNodesStillGetTheTokenTheyExpect() throws Exception {
+    String text = "a secret of sixteen bytes or more";
+    ClusterSecret marked = ClusterSecret.of("\uFEFF" + text + "\r\n");
+    byte[] older =
+        MessageDigest.getInstance("SHA-256")
+            .digest(("\uFEFF" + text).getBytes(StandardCharsets.UTF_8));
+
+    assertThat(marked.admits(SECRET.token())).isTrue();
+    assertThat(SECRET.admits(marked.token())).isTrue();
+    assertThat(marked.token()).isEqualTo(HexFormat.of().formatHex(older));
+    assertThat(marked.admits(ClusterSecret.of("\uFEFFanother " + text).token())).isFalse();
   }
 
   @Test

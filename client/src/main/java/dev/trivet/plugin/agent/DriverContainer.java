@@ -1,5 +1,7 @@
 package dev.trivet.plugin.agent;
 
+import dev.trivet.client.Endpoints;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.VolumePlugin;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -35,9 +37,13 @@ record DriverContainer(String image, String endpoints, Access access) {
     if (image.isBlank()) {
       throw new IllegalArgumentException("the image has no name");
     }
-    if (!endpoints.matches("[^,:\\s]+:[0-9]+(,[^,:\\s]+:[0-9]+)*")) {
-      throw new IllegalArgumentException(
-          "endpoints are HOST:PORT separated by commas, not '%s'".formatted(endpoints));
+    try {
+      endpoints = Endpoints.parse(List.of(endpoints)).toString();
+    } catch (TrivetException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+    if (endpoints.isEmpty()) {
+      throw new IllegalArgumentException("no endpoints are given");
     }
   }
 

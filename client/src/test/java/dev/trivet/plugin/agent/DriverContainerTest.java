@@ -73,6 +73,14 @@ final class DriverContainerTest {
   }
 
   @Test
+  void endpointsMayHaveSpacesAndASchemeAndThePlainFormIsUnchanged() {
+    assertThat(new DriverContainer("trivet:1", "n1:1, n2:2\r", Access.free()).endpoints())
+        .isEqualTo("n1:1,n2:2");
+    assertThat(new DriverContainer("trivet:1", "https://n1:1/,n2:2", Access.free()).endpoints())
+        .isEqualTo("https://n1:1,https://n2:2");
+  }
+
+  @Test
   void endpointsWithoutAPortAreRefused() {
     assertThatThrownBy(() -> new DriverContainer("trivet:1", "n1", Access.free()))
         .isInstanceOf(IllegalArgumentException.class)
