@@ -8,7 +8,10 @@ import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -31,9 +34,23 @@ final class AppendStream {
     void read(AppendEntriesReplyProto reply, boolean isAwaited);
   }
 
+  private static final int MAX_UNANSWERED = 64;
+
+  /** Far below Ratis's write queue of 64 MB, which blocks a follower's network thread when full. */
+  private static final long MAX_UNANSWERED_BYTES = 16 << 20;
+
   private final Reader reader;
   private final Runnable onChange;
   private final AtomicInteger unanswered = new AtomicInteger();
+
+  /** The size of each unanswered message with entries, by call id; {@link #hasRoom} bounds it. */
+  private final Map<Long, Integer> sizes = new ConcurrentHashMap<>();
+
+  private final AtomicLong unansweredBytes = new AtomicLong();
+
+  /** Held to send and to cancel, because a gRPC call is not thread-safe. */
+  private final Object callLock = new Object();
+
   private volatile @Nullable ClientCallStreamObserver<AppendFrame> requests;
   private volatile @Nullable Throwable fault;
 
@@ -77,6 +94,11 @@ final class AppendStream {
     return unanswered.get();
   }
 
+  /** Whether the follower has answered enough for another message with entries to be sent. */
+  boolean hasRoom() {
+    return unanswered.get() < MAX_UNANSWERED && unansweredBytes.get() < MAX_UNANSWERED_BYTES;
+  }
+
   void send(AppendEntriesRequestProto request) {
     ClientCallStreamObserver<AppendFrame> open = requests;
     if (open == null || fault != null) {
@@ -84,12 +106,17 @@ final class AppendStream {
     }
     if (request.getEntriesCount() > 0) {
       unanswered.incrementAndGet();
+      unansweredBytes.addAndGet(request.getSerializedSize());
+      sizes.put(request.getServerRequest().getCallId(), request.getSerializedSize());
     }
+    AppendFrame frame =
+        AppendFrame.newBuilder()
+            .setContent(UnsafeByteOperations.unsafeWrap(request.toByteArray()))
+            .build();
     try {
-      open.onNext(
-          AppendFrame.newBuilder()
-              .setContent(UnsafeByteOperations.unsafeWrap(request.toByteArray()))
-              .build());
+      synchronized (callLock) {
+        open.onNext(frame);
+      }
     } catch (IllegalStateException e) {
       // It ended between the look and the call.
       end(e);
@@ -100,7 +127,9 @@ final class AppendStream {
   void cancel(String why) {
     ClientCallStreamObserver<AppendFrame> open = requests;
     if (open != null) {
-      open.cancel(why, null);
+      synchronized (callLock) {
+        open.cancel(why, null);
+      }
     }
     if (fault == null) {
       fault = new IllegalStateException(why);
@@ -131,6 +160,10 @@ final class AppendStream {
       }
       if (!reply.getIsHearbeat()) {
         unanswered.decrementAndGet();
+        Integer size = sizes.remove(reply.getServerReply().getCallId());
+        if (size != null) {
+          unansweredBytes.addAndGet(-size);
+        }
       }
       reader.read(reply, frame.getIsAwaited());
     }

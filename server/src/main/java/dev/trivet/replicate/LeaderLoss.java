@@ -136,12 +136,17 @@ final class LeaderLoss {
               address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
           CONNECT_MILLIS);
       return false;
-    } catch (ConnectException e) {
-      // Not when this node's own network is away.
-      return String.valueOf(e.getMessage()).contains("refused");
-    } catch (IOException _) {
-      return false;
+    } catch (IOException e) {
+      return isRefusal(e);
     }
+  }
+
+  /**
+   * Decides by type, because the message depends on the locale. The JDK uses other types for an
+   * unreachable host or network, and the probe gives up long before the kernel would.
+   */
+  static boolean isRefusal(IOException failure) {
+    return failure instanceof ConnectException;
   }
 
   /** How many followers go first. */

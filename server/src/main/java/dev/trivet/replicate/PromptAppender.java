@@ -44,13 +44,8 @@ final class PromptAppender extends MessageAppender {
   /** So long after the last entry its thread looks for late news. */
   private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private static final int MAX_UNANSWERED = 64;
-
   private static final Set<AppendResult> IS_ANOTHER_LOG =
       EnumSet.of(AppendResult.INCONSISTENCY, AppendResult.UNRECOGNIZED);
-
-  /** Who is so far behind gets old entries, which are read on this appender's own thread. */
-  private static final long MAX_BEHIND = 256;
 
   /** A follower that leaves entries unanswered for so long has no stream any more. */
   private static final long SILENCE_MILLIS = 3_000;
@@ -278,7 +273,7 @@ final class PromptAppender extends MessageAppender {
         resetHeartbeatTrigger();
         var _ = sendOne(to, true);
       }
-      while (hasAppendEntries() && to.isReady() && to.unanswered() < MAX_UNANSWERED) {
+      while (hasAppendEntries() && to.isReady() && to.hasRoom()) {
         if (!sendOne(to, false) && (isLogPurged() || !sendOne(to, true))) {
           giveUp(to);
           return;
@@ -302,8 +297,9 @@ final class PromptAppender extends MessageAppender {
         && getFollower().getLastRpcResponseTime().elapsedTimeMs() > SILENCE_MILLIS;
   }
 
+  /** Such a follower needs old entries, which are read on this appender's own thread. */
   private boolean isFarBehind() {
-    return getRaftLog().getNextIndex() - getFollower().getNextIndex() > MAX_BEHIND;
+    return Backlog.isLarge(getRaftLog(), getFollower().getNextIndex());
   }
 
   /** What the follower wants next is only in a snapshot, which no stream of entries brings. */

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.peer.Member;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +22,14 @@ final class LeaderLossTest {
   private static final Duration SOONER = Duration.ofSeconds(15);
 
   @TempDir Path folder;
+
+  @Test
+  void aRefusedConnectionIsRecognizedInAnyLanguage() {
+    assertThat(LeaderLoss.isRefusal(new ConnectException("Verbindungsaufbau abgelehnt"))).isTrue();
+    assertThat(LeaderLoss.isRefusal(new SocketException("Network is unreachable"))).isFalse();
+    assertThat(LeaderLoss.isRefusal(new NoRouteToHostException())).isFalse();
+    assertThat(LeaderLoss.isRefusal(new SocketTimeoutException())).isFalse();
+  }
 
   @Test
   void aLeaderWhoseServerIsGoneIsReplacedWithoutWaitingForTheTimeOut() throws Exception {
