@@ -60,15 +60,12 @@ final class Disk {
 
   /** Whether bytes that were written cannot be read back. */
   static boolean isUnreadable(IOException failure) {
-    // The kernel's text, as below.
-    return String.valueOf(failure.getMessage()).contains("Input/output error");
+    return SystemError.EIO.caused(failure);
   }
 
   /** {@code NO_SPACE} when the disk is full, {@code INTERNAL} for all else. */
   static TrivetException failure(String operation, IOException cause) {
-    // The JDK has no exception of its own for a full disk: the text is the kernel's.
-    String text = String.valueOf(cause.getMessage());
-    if (text.contains("No space left on device") || text.contains("Disk quota exceeded")) {
+    if (SystemError.ENOSPC.caused(cause) || SystemError.EDQUOT.caused(cause)) {
       return ErrorCode.NO_SPACE.exception(ErrorCode.NO_SPACE.text(), cause);
     }
     return ErrorCode.INTERNAL.exception(operation + " failed: " + cause, cause);

@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.PeerErrors;
@@ -27,7 +28,7 @@ import java.util.concurrent.Semaphore;
 public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private static final int MAX_WRITES = 128;
   private static final int MAX_READS = 128;
-  private static final int MAX_STAT_IDS = 10_000;
+  static final int MAX_STAT_IDS = 10_000;
 
   private final LocalExtents local;
   private final Semaphore writes = new Semaphore(MAX_WRITES);
@@ -81,7 +82,13 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
     }
     ExtentStatResponse.Builder found = ExtentStatResponse.newBuilder();
     try {
-      request.getIdsList().forEach(id -> found.addPresent(local.isHere(ExtentId.of(id))));
+      for (ByteString bytes : request.getIdsList()) {
+        ExtentId id = ExtentId.of(bytes);
+        found.addPresent(local.isHere(id));
+        if (request.getWithSizes()) {
+          found.addSizeBytes(local.size(id));
+        }
+      }
     } catch (IllegalArgumentException e) {
       answer.onError(
           PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));

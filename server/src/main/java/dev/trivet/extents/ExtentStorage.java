@@ -5,6 +5,8 @@ import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * Extents as the API sees them. Methods block: call them on virtual threads.
@@ -51,6 +53,15 @@ public interface ExtentStorage {
 
   /** Whether this node's disk holds the extent. Does not block. */
   boolean isHere(ExtentId id);
+
+  /**
+   * The sizes of those extents that some node stores; 0 if that node does not report the size.
+   * Other nodes are asked only about extents that this one lacks.
+   *
+   * @throws dev.trivet.errors.TrivetException {@code UNREACHABLE} if an extent was not found and a
+   *     node did not respond
+   */
+  Map<ExtentId, Long> sizes(Set<ExtentId> ids);
 
   /** Copies on this node that failed a check and are not healed yet. */
   long damagedCount();

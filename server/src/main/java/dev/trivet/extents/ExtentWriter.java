@@ -149,7 +149,7 @@ final class ExtentWriter implements AutoCloseable {
       throw Disk.failure("completing " + whole, e);
     }
     isEnded = true;
-    owner.arrived(id);
+    owner.arrived(id, size);
   }
 
   /** A name that may not be on disk is taken back: nobody will be told that it is there. */

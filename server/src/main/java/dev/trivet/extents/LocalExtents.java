@@ -45,7 +45,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private static final int ID_DIGITS = 2 * ExtentId.BYTES;
 
   /** One token for all of them: each has one file only until another comes, with its own. */
-  private static final Object FOUND_AT_START = new Object();
+  private static final Copy FOUND_AT_START = new Copy(0);
 
   private final Path folder;
   private final Disk disk = new Disk();
@@ -55,7 +55,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * The extents that are here, each with a token of its file: who finds damage in a file that was
    * replaced meanwhile must not have the new one set aside.
    */
-  private final ConcurrentNavigableMap<ExtentId, Object> here = new ConcurrentSkipListMap<>();
+  private final ConcurrentNavigableMap<ExtentId, Copy> here = new ConcurrentSkipListMap<>();
 
   private final Set<ExtentId> arriving = ConcurrentHashMap.newKeySet();
   private final Set<ExtentId> setAside = ConcurrentHashMap.newKeySet();
@@ -70,6 +70,16 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private final Set<Path> parts = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isClosed;
+
+  /** The token of a file. Not a record: tokens are compared by identity. */
+  private static final class Copy {
+    /** 0 if only the file knows it. */
+    final long sizeBytes;
+
+    Copy(long sizeBytes) {
+      this.sizeBytes = sizeBytes;
+    }
+  }
 
   private LocalExtents(Path folder, DiskSpace space) {
     this.space = space;
@@ -138,7 +148,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    */
   <T> T read(ExtentId id, Reading<T> reading) {
     // Before the file is opened: a later one could be that of a file that came meanwhile.
-    Object token = here.get(id);
+    Copy token = here.get(id);
     if (token == null) {
       return readSetAside(id, reading);
     }
@@ -230,6 +240,20 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     parts.add(part);
   }
 
+  /** The size of an extent; 0 if it is not here or its file cannot be read. */
+  long size(ExtentId id) {
+    Copy copy = here.get(id);
+    if (copy == null) {
+      return 0;
+    }
+    try {
+      return copy.sizeBytes != 0 ? copy.sizeBytes : read(id, ExtentReader::size);
+    } catch (TrivetException e) {
+      LOG.debug("the size of extent {} is unknown", id, e);
+      return 0;
+    }
+  }
+
   /** Whether the extent's file is being written now. */
   boolean isArriving(ExtentId id) {
     return arriving.contains(id);
@@ -280,7 +304,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   void delete(ExtentId id) {
     renaming.lock();
     try {
-      Object arrival = here.remove(id);
+      Copy arrival = here.remove(id);
       try {
         disk.run(
             () -> {
@@ -337,8 +361,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     isClosed = true;
   }
 
-  void arrived(ExtentId id) {
-    here.put(id, new Object());
+  void arrived(ExtentId id, long sizeBytes) {
+    here.put(id, new Copy(sizeBytes));
     arriving.remove(id);
     if (setAside.contains(id)) {
       removeDamaged(id);
@@ -368,7 +392,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    *
    * @param token of the file that is meant
    */
-  private void setAside(ExtentId id, Object token, @Nullable String why) {
+  private void setAside(ExtentId id, Copy token, @Nullable String why) {
     renaming.lock();
     try {
       if (!token.equals(here.get(id)) || !isRenamed(id)) {

@@ -14,6 +14,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,7 +39,7 @@ public final class QuorumExtents implements ExtentStorage {
 
   // Together a quarter of what another node takes at once: three nodes may send to it.
   static final int MAX_STREAMED = 24;
-  private static final int MAX_PROMPT = 8;
+  static final int MAX_PROMPT = 8;
 
   private static final int MAX_STRAGGLERS = 32;
   private static final long UPLOAD_TURN_SECONDS = 5;
@@ -47,6 +49,9 @@ public final class QuorumExtents implements ExtentStorage {
 
   /** Another node that moves nothing for so long has failed. */
   static final Duration STALL = Duration.ofSeconds(10);
+
+  /** A sender that is idle for this many times {@link #STALL} loses its slot to one that waits. */
+  private static final int IDLE_STALLS = 2;
 
   private final LocalExtents local;
   private final MissingRows missing;
@@ -119,12 +124,11 @@ public final class QuorumExtents implements ExtentStorage {
               .setId(new ExtentId(random.nextLong(), random.nextLong()).toByteString())
               .setBeganMillis(Math.max(missing.logTime(), clock.millis()))
               .build();
-      long endNanos = System.nanoTime() + MAX_UPLOAD.toNanos();
-      Lanes lanes =
-          Lanes.start(
-              destinations, header, () -> endNanos - System.nanoTime(), stragglers, turn::end);
+      UploadDeadline deadline =
+          new UploadDeadline(MAX_UPLOAD, stall.multipliedBy(IDLE_STALLS), turn::isWanted);
+      Lanes lanes = Lanes.start(destinations, header, deadline::leftNanos, stragglers, turn::end);
       isBegun = true;
-      return new QuorumUpload(header, lanes, turn, this);
+      return new QuorumUpload(header, lanes, turn, deadline, this);
     } finally {
       if (!isBegun) {
         turn.end();
@@ -164,6 +168,11 @@ public final class QuorumExtents implements ExtentStorage {
   @Override
   public Hold hold(List<ExtentId> ids) {
     return local.hold(ids);
+  }
+
+  @Override
+  public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
+    return new ExtentLocator(local, network).sizes(ids);
   }
 
   @Override

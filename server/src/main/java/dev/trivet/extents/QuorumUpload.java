@@ -13,6 +13,7 @@ final class QuorumUpload implements ExtentStorage.Upload {
   private final ExtentHeader header;
   private final Lanes lanes;
   private final Turn turn;
+  private final UploadDeadline deadline;
   private final QuorumExtents extents;
   private final Crc64Nvme payload = new Crc64Nvme();
   private byte[] frame = {};
@@ -23,7 +24,9 @@ final class QuorumUpload implements ExtentStorage.Upload {
   /**
    * @param extents where the next extent begins
    */
-  QuorumUpload(ExtentHeader header, Lanes lanes, Turn turn, QuorumExtents extents) {
+  QuorumUpload(
+      ExtentHeader header, Lanes lanes, Turn turn, UploadDeadline deadline, QuorumExtents extents) {
+    this.deadline = deadline;
     this.header = header;
     this.lanes = lanes;
     this.turn = turn;
@@ -40,6 +43,17 @@ final class QuorumUpload implements ExtentStorage.Upload {
               + " bytes, got "
               + (size + filled + bytes.remaining()));
     }
+    if (bytes.hasRemaining()) {
+      deadline.busy();
+      try {
+        cut(bytes);
+      } finally {
+        deadline.idle();
+      }
+    }
+  }
+
+  private void cut(ByteBuffer bytes) {
     while (bytes.hasRemaining()) {
       if (filled == 0) {
         // The lanes still keep the last one.
@@ -57,6 +71,7 @@ final class QuorumUpload implements ExtentStorage.Upload {
   @Override
   public Extent finish() {
     requireOpen();
+    deadline.busy();
     if (filled > 0) {
       sendFrame();
     }

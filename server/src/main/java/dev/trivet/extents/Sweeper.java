@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When the disk is low on space, garbage is unlinked after 15 to 30 seconds. That cannot lose
  * data, because garbage is never referenced again. At worst a slow read of deleted data fails, if
- * it goes through a node that has no copy of its own to hold.
+ * it reaches an extent that it does not hold.
  *
  * <p>Orphans: a file that no row knows. Its upload was given up, or the command that should name it
  * was refused, or its garbage row was dropped while this node was down. It goes only when a command

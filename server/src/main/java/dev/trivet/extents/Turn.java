@@ -24,6 +24,11 @@ final class Turn {
     return new Turn(permits);
   }
 
+  /** Whether another upload waits for a permit. */
+  boolean isWanted() {
+    return permits.hasQueuedThreads();
+  }
+
   void end() {
     if (isTaken.getAndSet(false)) {
       permits.release();

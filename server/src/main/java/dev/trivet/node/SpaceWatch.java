@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * The leader also lowers the alarms of members that are no more.
  *
  * <p>When volumes and blobs have nearly filled the disk, it also renews the snapshot twice a
- * minute, so that the Raft log is purged before it takes the space that is kept for keys.
+ * minute, so that the Raft log is purged before it takes the space that is kept for keys. It also
+ * compacts the tables that are mostly deleted rows, such as those of small files.
  *
  * <p>One thread of its own.
  */
@@ -36,6 +37,9 @@ final class SpaceWatch implements AutoCloseable {
 
   /** One that may be on its way to another node is not removed before. */
   private static final Duration SNAPSHOT_AGE = Duration.ofSeconds(30);
+
+  /** Compaction must not use up the margin for write-back, and two snapshots keep its old files. */
+  private static final long TIDY_SPARE_BYTES = 16 << 20;
 
   private final CommandLog log;
   private final Runnable renewSnapshot;
@@ -114,7 +118,11 @@ final class SpaceWatch implements AutoCloseable {
     keepsUntil = now + SNAPSHOT_AGE.toNanos();
     // Changes nothing, but a snapshot is written only after a new entry.
     propose(self.id(), false);
-    renewSnapshot.run();
+    try {
+      store.reclaim(TIDY_SPARE_BYTES);
+    } finally {
+      renewSnapshot.run();
+    }
   }
 
   /** One that is still being admitted must not stop the others' writes. */

@@ -325,6 +325,15 @@ public final class Store implements AutoCloseable {
         });
   }
 
+  /** Like {@link #reclaim()}, but writes at most this many bytes. */
+  public void reclaim(long spareBytes) {
+    withoutReplacement(
+        () -> {
+          flush();
+          open.reclaim(spareBytes);
+        });
+  }
+
   /** What the file system under the tables has left, in bytes. */
   public long usableBytes() {
     return directory.toFile().getUsableSpace();

@@ -31,7 +31,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -425,6 +427,48 @@ final class QuorumExtentsTest {
       }
       return upload.finish();
     }
+  }
+
+  @Test
+  void anIdleUploadLosesItsSlotToOneThatWaits() {
+    QuorumExtents extents = extents(nodes.node(0), Duration.ofSeconds(1));
+    List<ExtentStorage.Upload> idle = new ArrayList<>();
+    try {
+      for (int i = 0; i < QuorumExtents.MAX_PROMPT; i++) {
+        idle.add(extents.beginPrompt());
+      }
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .ignoreExceptions()
+          .untilAsserted(() -> extents.beginPrompt().close());
+
+      assertThatThrownBy(() -> idle.forEach(upload -> upload.write(ByteBuffer.allocate(1))))
+          .isInstanceOfSatisfying(
+              TrivetException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS));
+    } finally {
+      idle.forEach(ExtentStorage.Upload::close);
+    }
+  }
+
+  @Test
+  void anExtentIsLocatedOnOtherNodesAndUnknownOnlyIfAllRespond() throws IOException {
+    ExtentId id = new ExtentId(77, 1);
+    Set<ExtentId> ids = Set.of(id, new ExtentId(77, 2));
+    Bytes.store(nodes.node(1).local, id, new byte[10]);
+    ExtentStorage extents = nodes.node(0).extents;
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .ignoreExceptions()
+        .untilAsserted(() -> assertThat(extents.sizes(ids)).isEqualTo(Map.of(id, 10L)));
+
+    nodes.stop(2);
+
+    assertThat(extents.sizes(Set.of(id))).isEqualTo(Map.of(id, 10L));
+    assertThatThrownBy(() -> extents.sizes(ids))
+        .isInstanceOfSatisfying(
+            TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE));
   }
 
   private static QuorumExtents extents(ExtentNode node, Duration stall) {

@@ -83,7 +83,8 @@ final class SpaceWatchTest {
     try (SpaceWatch watch =
         new SpaceWatch(
             log, snapshots::incrementAndGet, () -> List.of(SELF), store, SELF, ROOM, disk)) {
-      watch.round();
+      // Every compaction of this store fails.
+      assertThatThrownBy(watch::round).isInstanceOf(StoreException.class);
     }
 
     assertThat(snapshots).hasValue(1);

@@ -6,6 +6,7 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.edge.StreamLimit;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
@@ -63,6 +64,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
   private final ExtentStorage extents;
   private final SpaceMonitor space;
   private final SpaceGate gate;
+  private final StreamLimit downloads = new StreamLimit();
   private final InstantSource clock;
   private final Guard guard;
 
@@ -152,14 +154,15 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
     Caller caller = guard.caller();
     ReplyStream.begin(
         observer,
-        replies -> {
-          BlobDownload download;
-          try (ReadView view = newest()) {
-            Manifest manifest = require(caller, view, request.getBucket(), request.getKey());
-            download = BlobDownload.of(view, manifest, request);
-          }
-          download.sendTo(replies, extents);
-        });
+        downloads.around(
+            replies -> {
+              BlobDownload download;
+              try (ReadView view = newest()) {
+                Manifest manifest = require(caller, view, request.getBucket(), request.getKey());
+                download = BlobDownload.of(view, manifest, request);
+              }
+              download.sendTo(replies, extents);
+            }));
   }
 
   @Override

@@ -7,6 +7,8 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.edge.StreamLimit;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
@@ -84,6 +86,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
   private final ExtentStorage extents;
   private final SpaceMonitor space;
   private final SpaceGate gate;
+  private final ExtentCheck extentCheck;
+  private final StreamLimit downloads = new StreamLimit();
   private final RandomGenerator random;
   private final Guard guard;
   private final IntSupplier featureLevel;
@@ -107,6 +111,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
     this.store = store;
     this.extents = extents;
     this.space = space;
+    this.extentCheck = new ExtentCheck(log, store, extents);
     this.gate = new SpaceGate(log, store, space);
     this.random = random;
   }
@@ -318,13 +323,14 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
     Caller caller = guard.caller();
     ReplyStream.begin(
         observer,
-        replies -> {
-          Calls.await(log.readBarrier());
-          try (ReadView view = store.view()) {
-            var _ = volumeOf(caller, view, request.getSessionId());
-          }
-          new FileDownload(store, extents, request, replies).send();
-        });
+        downloads.around(
+            replies -> {
+              Calls.await(log.readBarrier());
+              try (ReadView view = store.view()) {
+                var _ = volumeOf(caller, view, request.getSessionId());
+              }
+              new FileDownload(store, extents, request, replies).send();
+            }));
   }
 
   @Override
@@ -336,6 +342,12 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase {
 
   @Override
   public void mutate(MutateRequest request, StreamObserver<MutateResponse> observer) {
+    try {
+      extentCheck.require(request, guard.caller());
+    } catch (RuntimeException e) {
+      observer.onError(Statuses.of(e));
+      return;
+    }
     propose(
         observer,
         Command.newBuilder()

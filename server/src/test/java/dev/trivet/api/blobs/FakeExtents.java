@@ -7,6 +7,7 @@ import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -91,6 +92,11 @@ final class FakeExtents implements ExtentStorage {
   @Override
   public void discard(List<ExtentId> ids) {
     discarded.addAll(ids);
+  }
+
+  @Override
+  public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
+    return Map.of();
   }
 
   @Override

@@ -2,11 +2,13 @@ package dev.trivet.api.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.trivet.api.ApiCluster;
 import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.edge.StreamLimit;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.DeleteVolumeRequest;
@@ -32,8 +34,11 @@ import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.entry.ExtentId;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,10 +60,12 @@ final class VolumesServiceTest {
   private final VolumesGrpc.VolumesStub uploader;
   private final VolumesGrpc.VolumesBlockingStub writer;
   private final VolumesGrpc.VolumesBlockingStub reader;
+  private final ApiCluster cluster;
   private String volume = "";
   private long session;
 
   VolumesServiceTest(ApiCluster cluster) {
+    this.cluster = cluster;
     uploader = VolumesGrpc.newStub(cluster.follower(0).channel);
     writer = VolumesGrpc.newBlockingStub(cluster.leader().channel);
     reader = VolumesGrpc.newBlockingStub(cluster.follower(1).channel);
@@ -90,6 +97,77 @@ final class VolumesServiceTest {
     assertThat(read(file, 1_400_000, 1 << 20)).isEqualTo(whole.substring(1_400_000));
     assertThat(read(file, 1_500_000, 10)).isEmpty();
     assertThat(read(file, 5, 0)).isEmpty();
+  }
+
+  @Test
+  void aWriteOfAnUnknownExtentOrWithAWrongSizeIsRejected() throws Exception {
+    long file = make("file");
+    WriteExtentResponse stored = upload(session, bytes(1000));
+    long began = stored.getUploadBeganMillis();
+    WriteExtentResponse.Builder invented = stored.toBuilder();
+    invented.getExtentBuilder().setId(bytes(16));
+    WriteExtentResponse.Builder longer = stored.toBuilder();
+    longer.getExtentBuilder().setSizeBytes(1001);
+
+    refused("INVALID_ARGUMENT", () -> mutate(began, write(file, extent(0, invented.build()))));
+    refused("INVALID_ARGUMENT", () -> mutate(began, write(file, extent(0, longer.build()))));
+    var _ = mutate(began, write(file, extent(0, stored)));
+    refused("INVALID_ARGUMENT", () -> mutate(began, write(file, extent(0, longer.build()))));
+  }
+
+  @Test
+  void aRetryOfAnAppliedWriteSucceedsThoughItsExtentIsGone() throws Exception {
+    long file = make("file");
+    WriteExtentResponse stored = upload(session, bytes(1000));
+    MutateRequest request =
+        MutateRequest.newBuilder()
+            .setSessionId(session)
+            .setSequence(1)
+            .setUploadBeganMillis(stored.getUploadBeganMillis())
+            .addOperations(write(file, extent(0, stored)))
+            .addOperations(size(file, 1))
+            .build();
+    MutateResponse first = writer.mutate(request);
+    ExtentId id = ExtentId.of(stored.getExtent().getId());
+    await()
+        .atMost(ApiCluster.PATIENCE)
+        .until(
+            () -> {
+              cluster.leader().extents.discard(List.of(id));
+              return cluster.nodes.stream().noneMatch(node -> node.local.isHere(id));
+            });
+
+    assertThat(reader.mutate(request).getResultsList()).isEqualTo(first.getResultsList());
+  }
+
+  @Test
+  void stalledReadsAreLimitedAndFreeTheirSlotsWhenCancelled() {
+    long file = make("file");
+    var _ = mutate(0, size(file, 1L << 40));
+    ReadFileRequest all =
+        ReadFileRequest.newBuilder()
+            .setSessionId(session)
+            .setInode(file)
+            .setLength(1L << 40)
+            .build();
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget("dns:///" + cluster.leader().self.clientAddress())
+            .usePlaintext()
+            .flowControlWindow(64 << 10)
+            .build();
+    VolumesGrpc.VolumesBlockingStub stalled = VolumesGrpc.newBlockingStub(channel);
+    try {
+      for (int i = 0; i < StreamLimit.MAX_STREAMS; i++) {
+        assertThat(stalled.readFile(all).hasNext()).isTrue();
+      }
+
+      refused("TOO_MANY_REQUESTS", () -> stalled.readFile(all).hasNext());
+    } finally {
+      channel.shutdownNow();
+    }
+    ReadFileRequest one = all.toBuilder().setLength(1).build();
+    assertThat(VolumesGrpc.newBlockingStub(cluster.leader().channel).readFile(one).next().getData())
+        .hasSize(1);
   }
 
   @Test
