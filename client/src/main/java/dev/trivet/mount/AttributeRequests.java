@@ -2,11 +2,8 @@ package dev.trivet.mount;
 
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
-import dev.trivet.proto.api.GetVolumeRequest;
-import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.SetAttributes;
-import dev.trivet.proto.log.VolumeRecord;
 import java.nio.ByteBuffer;
 
 /** Requests about attributes and space. */
@@ -25,20 +22,15 @@ final class AttributeRequests {
   private static final long NANOS = 1_000_000_000L;
   private static final int BLOCK_BYTES = 4096;
 
-  /** What each inode counts beside its bytes where there is a quota. */
-  private static final long INODE_BYTES = 512;
+  /** Times are stored as 64 bits of nanoseconds: from 1677 to 2262. */
+  private static final long MAX_SECONDS = Long.MAX_VALUE / NANOS - 1;
 
-  /** What a volume without a quota shows as its free space. */
-  private static final long UNLIMITED_BYTES = 1L << 50;
-
-  private final SessionCalls calls;
   private final OpenFiles files;
-  private final String volume;
+  private final VolumeSpace space;
 
-  AttributeRequests(SessionCalls calls, OpenFiles files, String volume) {
-    this.calls = calls;
+  AttributeRequests(OpenFiles files, VolumeSpace space) {
     this.files = files;
-    this.volume = volume;
+    this.space = space;
   }
 
   void get(Request request) {
@@ -65,14 +57,19 @@ final class AttributeRequests {
     if ((valid & FATTR_ATIME_NOW) != 0) {
       change.setAccessTimeNow(true);
     } else if ((valid & FATTR_ATIME) != 0) {
-      change.setAccessTimeNanos(body.getLong(32) * NANOS + body.getInt(56));
+      change.setAccessTimeNanos(nanos(body.getLong(32), body.getInt(56)));
     }
     if ((valid & FATTR_MTIME_NOW) != 0) {
       change.setModifyTimeNow(true);
     } else if ((valid & FATTR_MTIME) != 0) {
-      change.setModifyTimeNanos(body.getLong(40) * NANOS + body.getInt(60));
+      change.setModifyTimeNanos(nanos(body.getLong(40), body.getInt(60)));
     }
     put(request, files.set(change.build()));
+  }
+
+  /** A time that cannot be stored becomes the nearest that can, as on other file systems. */
+  private static long nanos(long seconds, int nanos) {
+    return Math.clamp(seconds, -MAX_SECONDS, MAX_SECONDS) * NANOS + nanos;
   }
 
   private static void put(Request request, Attributes attributes) {
@@ -80,21 +77,12 @@ final class AttributeRequests {
   }
 
   void space(Request request) {
-    VolumeRecord record =
-        calls
-            .call(
-                VolumesGrpc.getGetVolumeMethod(),
-                GetVolumeRequest.newBuilder().setName(volume).build())
-            .getVolume();
-    long used = record.getUsedBytes() + record.getInodeCount() * INODE_BYTES;
-    long quota = record.getQuotaBytes();
-    long free = quota == 0 ? UNLIMITED_BYTES : Math.max(0, quota - used);
-    long all = quota == 0 ? used + free : quota;
+    VolumeSpace.Usage usage = space.usage();
     Answers.space(
         request.reply(),
-        all / BLOCK_BYTES,
-        free / BLOCK_BYTES,
-        record.getInodeCount(),
+        usage.totalBytes() / BLOCK_BYTES,
+        usage.freeBytes() / BLOCK_BYTES,
+        usage.inodes(),
         BLOCK_BYTES);
   }
 }

@@ -8,6 +8,8 @@ import dev.trivet.proto.files.Attributes;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,15 +17,24 @@ import org.slf4j.LoggerFactory;
 final class FileRequests {
   private static final Logger LOG = LoggerFactory.getLogger(FileRequests.class);
   private static final int O_ACCMODE = 3;
+
+  /** O_SYNC contains it. */
+  private static final int O_DSYNC = 010000;
+
+  /** Its values on x86-64 and on arm64. On each, the other bit is O_DIRECTORY. */
+  private static final int O_DIRECT = 040000 | 0200000;
+
   private static final long READ_ONLY = 0;
   private static final long WRITABLE = 1;
   private static final int WRITE_HEADER_BYTES = 40;
   private static final long LARGEST_FILE_BYTES = 1L << 62;
 
   private final OpenFiles files;
+  private final VolumeSpace space;
   private final Clock clock;
 
-  FileRequests(OpenFiles files, Clock clock) {
+  FileRequests(OpenFiles files, VolumeSpace space, Clock clock) {
+    this.space = space;
     this.files = files;
     this.clock = clock;
   }
@@ -82,17 +93,34 @@ final class FileRequests {
       throw new ErrnoException(Errno.EFBIG);
     }
     OpenFile file = files.require(request.node());
-    files.attributes(file);
-    Instant now = clock.instant();
-    files.write(
-        file,
-        offset,
-        body.slice(WRITE_HEADER_BYTES, size),
-        now.getEpochSecond() * 1_000_000_000L + now.getNano());
-    if (file.beginBackground()) {
+    int accepted;
+    try {
+      accepted = accept(request, file, offset, body.slice(WRITE_HEADER_BYTES, size));
+    } catch (RuntimeException e) {
+      if (request.isPageWriteBack()) {
+        files.losePages(file.inode());
+      } else {
+        files.distrustCache(file.inode());
+      }
+      throw e;
+    }
+    int flags = body.getInt(32);
+    if ((flags & O_DSYNC) != 0 && (flags & O_DIRECT) != 0) {
+      // The kernel sends FSYNC after other synchronous writes, but not after asynchronous direct
+      // I/O.
+      files.sync(file);
+    } else if (file.beginBackground()) {
       Thread.ofVirtual().name("write-back-" + file.inode()).start(() -> writeBackQuietly(file));
     }
-    Answers.written(request.reply(), size);
+    Answers.written(request.reply(), accepted);
+  }
+
+  private int accept(Request request, OpenFile file, long offset, ByteBuffer data) {
+    files.attributes(file);
+    Instant now = clock.instant();
+    long nowNanos = now.getEpochSecond() * 1_000_000_000L + now.getNano();
+    // The kernel would take a short write of mapped pages for a complete one.
+    return space.write(file, offset, data, nowNanos, !request.isPageWriteBack());
   }
 
   private static void writeBackQuietly(OpenFile file) {
@@ -104,11 +132,7 @@ final class FileRequests {
     }
   }
 
-  /**
-   * {@code fuse_fallocate_in}: only the plain call, which makes a file longer. It reserves nothing;
-   * but a C library that is refused writes a byte to every block instead, which takes a slice each
-   * and reserves no more.
-   */
+  /** {@code fuse_fallocate_in}: only the plain call, which reserves a range. */
   void allocate(Request request) {
     ByteBuffer body = request.body();
     long offset = body.getLong(8);
@@ -119,7 +143,9 @@ final class FileRequests {
     if (offset < 0 || length < 0 || offset > LARGEST_FILE_BYTES - length) {
       throw new ErrnoException(Errno.EFBIG);
     }
-    files.require(request.node()).grow(offset + length);
+    OpenFile file = files.require(request.node());
+    files.attributes(file);
+    space.allocate(file, offset, length);
     request.reply();
   }
 
@@ -127,18 +153,43 @@ final class FileRequests {
   void flush(Request request) {
     OpenFile file = files.require(request.node());
     if (request.body().getLong(0) == WRITABLE && !file.isUnlinked()) {
-      file.writeBack();
+      writeBackFor(request, file);
     }
     request.reply();
   }
 
+  /** On another thread, so that a killed process's closes do not use up the mount's requests. */
+  private static void writeBackFor(Request request, OpenFile file) {
+    if (file.isClean()) {
+      return;
+    }
+    CompletableFuture<Void> stored =
+        CompletableFuture.runAsync(file::writeBack, Thread::startVirtualThread);
+    request.awaitUnlessAbandoned(stored);
+    if (request.isAbandoned()) {
+      return;
+    }
+    try {
+      stored.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
   void sync(Request request) {
-    files.require(request.node()).writeBack();
+    files.sync(files.require(request.node()));
     request.reply();
   }
 
   void release(Request request) {
-    files.close(request.node());
+    long inode = request.node();
+    OpenFile file = files.find(inode);
+    if (file != null && !file.isClean() && !file.isUnlinked()) {
+      // This may wait for the cluster, and nobody waits for the result. One thread per handle.
+      Thread.ofVirtual().name("close-" + inode).start(() -> files.close(inode));
+    } else {
+      files.close(inode);
+    }
     request.reply();
   }
 }

@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.MutateRequest;
+import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
@@ -11,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,8 @@ final class Mutations {
 
   /** Guarded by itself. Bounded by the requests that the kernel may have open. */
   private final Deque<Pending> waiting = new ArrayDeque<>();
+
+  private final AtomicLong reportedDiskBytes = new AtomicLong(Allowance.UNLIMITED);
 
   /** Of the last command; guarded by {@link #sending}. */
   private long sequence;
@@ -73,6 +77,13 @@ final class Mutations {
     private boolean isDone() {
       return results != null || refusal != null;
     }
+  }
+
+  /**
+   * The available disk space in the latest response; unlimited if none came since the last call.
+   */
+  long takeReportedDiskBytes() {
+    return reportedDiskBytes.getAndSet(Allowance.UNLIMITED);
   }
 
   /** One change; returns the attributes of the inode it is about. */
@@ -179,10 +190,12 @@ final class Mutations {
       }
     }
     request.setUploadBeganMillis(began);
-    List<OperationResult> results =
-        calls
-            .call(VolumesGrpc.getMutateMethod(), request.build(), joint.getLast().cameNanos)
-            .getResultsList();
+    MutateResponse response =
+        calls.call(VolumesGrpc.getMutateMethod(), request.build(), joint.getLast().cameNanos);
+    if (response.hasSpace()) {
+      reportedDiskBytes.set(response.getSpace().getAvailableBytes());
+    }
+    List<OperationResult> results = response.getResultsList();
     if (results.size() != request.getOperationsCount()) {
       throw ErrorCode.INTERNAL.exception(
           request.getOperationsCount() + " changes got " + results.size() + " results");

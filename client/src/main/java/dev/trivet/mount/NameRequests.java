@@ -27,12 +27,14 @@ final class NameRequests {
 
   private final SessionCalls calls;
   private final OpenFiles files;
+  private final VolumeSpace space;
   private final Changes changedNames;
 
   /**
    * @param changedNames is told of each directory whose names changed, before the kernel is
    */
-  NameRequests(SessionCalls calls, OpenFiles files, Changes changedNames) {
+  NameRequests(SessionCalls calls, OpenFiles files, VolumeSpace space, Changes changedNames) {
+    this.space = space;
     this.calls = calls;
     this.files = files;
     this.changedNames = changedNames;
@@ -222,7 +224,7 @@ final class NameRequests {
 
   private Attributes make(Request request, MakeNode.Builder node, ByteString name) {
     node.setParent(request.node()).setName(name).setUid(request.uid()).setGid(request.gid());
-    return change(request, Operation.newBuilder().setMakeNode(node));
+    return space.create(() -> change(request, Operation.newBuilder().setMakeNode(node)));
   }
 
   /** Changes names of the request's directory. */

@@ -1,6 +1,7 @@
 package dev.trivet.mount;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.SetAttributes;
@@ -243,6 +244,19 @@ final class OpenFile {
    */
   void writeThrough(long offset, ByteBuffer data, long nowNanos) {
     requireNotRefused();
+    storing.lock();
+    try {
+      storeNow(offset, data, nowNanos);
+    } catch (TrivetException e) {
+      remember(e);
+      throw e;
+    } finally {
+      storing.unlock();
+    }
+  }
+
+  /** As {@link #writeThrough}, but a rejection of these bytes has no effect on later writes. */
+  void storeNow(long offset, ByteBuffer data, long nowNanos) {
     // The caller has other use for the buffer afterwards, and a call that was given up may read on.
     ByteBuffer bytes = ByteBuffer.allocate(data.remaining()).put(data).flip();
     storing.lock();
@@ -250,9 +264,6 @@ final class OpenFile {
       writeBackHeld();
       store(List.of(new DirtyRanges.Range(offset, bytes)), nowNanos);
       remember(null);
-    } catch (TrivetException e) {
-      remember(e);
-      throw e;
     } finally {
       storing.unlock();
     }
@@ -351,9 +362,36 @@ final class OpenFile {
   }
 
   /** Makes the file at least so long, on the cluster; what lies in between is a hole. */
-  void grow(long sizeBytes) {
+  Attributes grow(long sizeBytes) {
     Write write = Write.newBuilder().setInode(inode).setMinimumSizeBytes(sizeBytes).build();
-    var _ = store.apply(List.of(Operation.newBuilder().setWrite(write).build()), 0);
+    return apply(Operation.newBuilder().setWrite(write).build());
+  }
+
+  /** As {@link #grow}, but the holes of the range count against the quota from now on. */
+  Attributes reserve(long offset, long length) {
+    Allocate.Builder range =
+        Allocate.newBuilder().setInode(inode).setOffset(offset).setLength(length);
+    return apply(Operation.newBuilder().setAllocate(range).build());
+  }
+
+  private Attributes apply(Operation operation) {
+    return store.apply(List.of(operation), 0).getFirst().getAttributes();
+  }
+
+  /** The most that storing a range can add to the volume's use. */
+  synchronized long maxGrowth(long offset, long length) {
+    if (base == null || base.getStoredBytes() != base.getSizeBytes()) {
+      return length;
+    }
+    return length - Math.clamp(base.getSizeBytes() - offset, 0, length);
+  }
+
+  /** Whether {@link #maxGrowth} may be too high from an offset on: only the cluster knows holes. */
+  synchronized boolean mayOverwriteUncounted(long offset) {
+    return base == null
+        || (offset < base.getSizeBytes()
+            && base.getStoredBytes() != 0
+            && base.getStoredBytes() != base.getSizeBytes());
   }
 
   /**

@@ -50,10 +50,14 @@ final class OpenFiles {
   private final Changes lossy = new Changes();
 
   private final LostNames lostNames = new LostNames();
+  private final LostWrites lostWrites = new LostWrites();
 
   private static final class Entry {
     private final OpenFile file;
     private long users;
+
+    /** Whether it outlived its last close because the cluster did not respond. */
+    private boolean isKept;
 
     private Entry(OpenFile file) {
       this.file = file;
@@ -163,7 +167,34 @@ final class OpenFiles {
     }
   }
 
-  /** One handle less. After the last one, what is not stored is, and an unlinked file goes away. */
+  /**
+   * Stores what was written to a file.
+   *
+   * @throws ErrnoException EIO if bytes of it were ever dropped, whoever wrote them
+   */
+  void sync(OpenFile file) {
+    file.writeBack();
+    if (lostWrites.contains(file.inode())) {
+      throw new ErrnoException(Errno.EIO);
+    }
+  }
+
+  /** The kernel's cache may have bytes of an inode that were not accepted. */
+  void distrustCache(long inode) {
+    lossy.changed(inode);
+  }
+
+  /** Bytes that a program wrote to a mapped file could not be accepted. */
+  void losePages(long inode) {
+    lossy.changed(inode);
+    lostWrites.add(inode);
+  }
+
+  /**
+   * One handle less. After the last one, what is not stored is, and an unlinked file goes away.
+   * Bytes that the cluster rejects are dropped; if it does not respond, {@link #writeBackOld}
+   * retries them.
+   */
   void close(long inode) {
     Entry entry;
     synchronized (this) {
@@ -183,14 +214,33 @@ final class OpenFiles {
     try {
       file.writeBack();
     } catch (TrivetException e) {
-      lossy.changed(inode);
-      long lost = discardUnlessOpen(entry);
+      long lost = 0;
+      if (SessionCalls.isPassing(e.code())) {
+        keep(entry);
+      } else {
+        lossy.changed(inode);
+        lost = discardUnlessOpen(entry);
+      }
       if (lost > 0) {
         LOG.error("{} bytes or more of inode {} are lost", lost, inode, e);
       } else {
         LOG.warn("inode {} could not be written back yet", inode, e);
       }
     }
+    forgetIfUnused(entry);
+  }
+
+  private synchronized void keep(Entry entry) {
+    entry.isKept = true;
+  }
+
+  private synchronized List<Entry> kept() {
+    return open.values().stream().filter(entry -> entry.isKept && entry.users == 0).toList();
+  }
+
+  private void forgetIfUnused(Entry entry) {
+    OpenFile file = entry.file;
+    long inode = file.inode();
     synchronized (this) {
       if (entry.users > 0 || !file.isClean() || open.get(inode) != entry) {
         return;
@@ -219,7 +269,11 @@ final class OpenFiles {
     return entry.file.whileNothingIsStored(
         () -> {
           synchronized (this) {
-            return entry.users > 0 ? 0 : entry.file.discard();
+            long lost = entry.users > 0 ? 0 : entry.file.discard();
+            if (lost > 0 && !entry.file.isUnlinked()) {
+              lostWrites.add(entry.file.inode());
+            }
+            return lost;
           }
         });
   }
@@ -371,7 +425,30 @@ final class OpenFiles {
    * @throws TrivetException as {@link #writeBackAll}
    */
   void writeBackOld() {
-    writeBack(OpenFile::isWaiting);
+    try {
+      writeBack(OpenFile::isWaiting);
+    } finally {
+      for (Entry entry : kept()) {
+        if (entry.file.isUnlinked()) {
+          discardUnlessOpen(entry);
+        }
+        forgetIfUnused(entry);
+      }
+    }
+  }
+
+  /**
+   * Stores all that was written, to unlinked files too.
+   *
+   * @throws TrivetException the first failure
+   */
+  void writeBackAccepted() {
+    unstored().forEach(OpenFile::writeBackUnlessRefused);
+  }
+
+  /** How many accepted bytes are not stored yet. */
+  long unstoredBytes() {
+    return unstored().stream().mapToLong(OpenFile::unstoredBytes).sum();
   }
 
   /** Whether all that was written is stored. */

@@ -95,6 +95,19 @@ final class SessionCalls {
   }
 
   /**
+   * A single attempt of a call that changes nothing.
+   *
+   * @throws TrivetException why it failed
+   */
+  <Q, A> A callOnce(MethodDescriptor<Q, A> method, Q request) {
+    try {
+      return ClientCalls.blockingUnaryCall(channel, method, within(ATTEMPT), request);
+    } catch (StatusRuntimeException e) {
+      throw Failures.of(e, false);
+    }
+  }
+
+  /**
    * Reads bytes of a file into a buffer, from its position on.
    *
    * @return how many there were, fewer than asked for at the end of the file

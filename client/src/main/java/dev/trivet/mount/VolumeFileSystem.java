@@ -22,6 +22,7 @@ final class VolumeFileSystem implements RequestHandler {
 
   private final VolumeSession session;
   private final OpenFiles files;
+  private final VolumeSpace space;
   private final NameRequests names;
   private final AttributeRequests attributes;
   private final FileRequests bytes;
@@ -36,9 +37,10 @@ final class VolumeFileSystem implements RequestHandler {
     this.files = files;
     SessionCalls calls = session.calls();
     Changes changedNames = new Changes();
-    this.names = new NameRequests(calls, files, changedNames);
-    this.attributes = new AttributeRequests(calls, files, session.volume());
-    this.bytes = new FileRequests(files, clock);
+    this.space = new VolumeSpace(session, files);
+    this.names = new NameRequests(calls, files, space, changedNames);
+    this.attributes = new AttributeRequests(files, space);
+    this.bytes = new FileRequests(files, space, clock);
     this.directories = new DirectoryRequests(calls, files, changedNames);
   }
 
@@ -54,15 +56,18 @@ final class VolumeFileSystem implements RequestHandler {
       errno = e.errno();
     }
     // EIO says nothing of the volume that could be wrong.
-    if (errno != Errno.EIO && !isClose(request.opcode()) && !session.awaitCertain()) {
+    boolean needsSession =
+        errno != Errno.EIO && !Opcode.isClose(request.opcode()) && !request.isAbandoned();
+    boolean isUncertain = needsSession && !session.awaitCertain();
+    if (isUncertain) {
       request.sendError(Errno.EIO);
-      if (errno == 0) {
-        undoOpening(request);
-      }
     } else if (errno != 0) {
       request.sendError(errno);
     } else {
       request.send();
+    }
+    if (errno == 0 && (isUncertain || request.isAbandoned())) {
+      undoOpening(request);
     }
   }
 
@@ -79,7 +84,7 @@ final class VolumeFileSystem implements RequestHandler {
 
   /** Puts the answer into the request's reply; false for what is not supported. */
   private boolean answer(Request request) {
-    if (session.isOver() && !isClose(request.opcode())) {
+    if (session.isOver() && !Opcode.isClose(request.opcode())) {
       return false;
     }
     switch (request.opcode()) {
@@ -109,6 +114,8 @@ final class VolumeFileSystem implements RequestHandler {
       case Opcode.READDIRPLUS -> directories.read(request, true);
       case Opcode.FSYNCDIR -> directories.sync(request);
       case Opcode.RELEASEDIR -> directories.release(request);
+      // Older kernels pass ENOSYS on to the program.
+      case Opcode.IOCTL -> throw new ErrnoException(Errno.ENOTTY);
       case Opcode.DESTROY -> request.reply();
       // The kernel does without these and remembers: access checks, extended attributes, holes,
       // copying in place.
@@ -119,8 +126,9 @@ final class VolumeFileSystem implements RequestHandler {
     return true;
   }
 
-  private static boolean isClose(int opcode) {
-    return opcode == Opcode.RELEASE || opcode == Opcode.RELEASEDIR || opcode == Opcode.DESTROY;
+  @Override
+  public boolean isStalled() {
+    return session.isStalled();
   }
 
   /**
@@ -150,12 +158,16 @@ final class VolumeFileSystem implements RequestHandler {
   }
 
   /**
-   * Stores what was written before this was called last, while the session lives.
+   * Stores what was written before this was called last, and refreshes the free space, while the
+   * session lives.
    *
    * @throws TrivetException what kept a file from being stored
    */
   void writeBackOld() {
     if (!session.isOver()) {
+      if (!session.isReadOnly()) {
+        space.refresh();
+      }
       files.writeBackOld();
     }
   }

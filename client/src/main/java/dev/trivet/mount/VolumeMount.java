@@ -108,7 +108,11 @@ public final class VolumeMount implements AutoCloseable {
     VolumeFileSystem fileSystem =
         new VolumeFileSystem(session, new OpenFiles(session.calls(), budget), Clock.systemUTC());
     FuseConnection connection =
-        FuseConnection.mount(mountpoint.toRealPath(), "trivet:" + session.volume(), fileSystem);
+        FuseConnection.mount(
+            mountpoint.toRealPath(),
+            "trivet:" + session.volume(),
+            fileSystem,
+            session.isReadOnly());
     boolean isWhole = false;
     try {
       VolumeMount mount = new VolumeMount(mountpoint, session, fileSystem, connection);
@@ -152,6 +156,11 @@ public final class VolumeMount implements AutoCloseable {
   /** Whether requests are answered now, and do not wait until the cluster is heard of. */
   boolean isCertain() {
     return session.isCertain();
+  }
+
+  /** The session's id, which the cluster does not list. */
+  long sessionId() {
+    return session.calls().sessionId();
   }
 
   /** Waits until the directory is unmounted, whoever did it, and the volume is free. */

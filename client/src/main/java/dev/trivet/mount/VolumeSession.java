@@ -41,6 +41,8 @@ final class VolumeSession implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread renewer;
   private volatile boolean isGivenBack;
+  private volatile int featureLevel;
+  private volatile long renewedNanos;
 
   private VolumeSession(
       Channel channel, SessionRecord record, SessionClock clock, LongSupplier nanoTime) {
@@ -48,6 +50,7 @@ final class VolumeSession implements AutoCloseable {
     this.record = record;
     this.clock = clock;
     this.nanoTime = nanoTime;
+    this.renewedNanos = nanoTime.getAsLong();
     this.renewer =
         Thread.ofPlatform().daemon().name("volume-session").unstarted(this::renewUntilOver);
   }
@@ -75,16 +78,17 @@ final class VolumeSession implements AutoCloseable {
     while (true) {
       long sent = nanoTime.getAsLong();
       try {
-        SessionRecord record =
-            ask(channel, VolumesGrpc.getOpenSessionMethod(), request, limit).getSession();
+        SessionResponse response = ask(channel, VolumesGrpc.getOpenSessionMethod(), request, limit);
         if (mayBeOpen) {
           // An earlier attempt may have opened it; then its time counts from there.
           sent = nanoTime.getAsLong();
-          record = renew(channel, record, limit);
+          response = renew(channel, response.getSession(), limit);
         }
+        SessionRecord record = response.getSession();
         Duration granted = Duration.ofMillis(record.getTtlMillis());
         SessionClock clock = new SessionClock(nanoTime, granted, MARGIN, sent);
         VolumeSession session = new VolumeSession(channel, record, clock, nanoTime);
+        session.featureLevel = response.getFeatureLevel();
         session.renewer.start();
         return session;
       } catch (StatusRuntimeException e) {
@@ -129,6 +133,21 @@ final class VolumeSession implements AutoCloseable {
   /** Whether it ended otherwise than by {@link #close}. */
   boolean isFenced() {
     return !isGivenBack && clock.isOver();
+  }
+
+  /** Whether no renewal has succeeded for two thirds of the time to live. */
+  boolean isStalled() {
+    Duration limit = Duration.ofMillis(record.getTtlMillis()).multipliedBy(2).dividedBy(3);
+    return nanoTime.getAsLong() - renewedNanos > limit.toNanos();
+  }
+
+  /** The cluster's, as of the last renewal. */
+  int featureLevel() {
+    return featureLevel;
+  }
+
+  boolean isReadOnly() {
+    return record.getIsReadOnly();
   }
 
   String volume() {
@@ -183,10 +202,10 @@ final class VolumeSession implements AutoCloseable {
     }
   }
 
-  private static SessionRecord renew(Channel channel, SessionRecord record, Duration limit) {
+  private static SessionResponse renew(Channel channel, SessionRecord record, Duration limit) {
     RenewSessionRequest request =
         RenewSessionRequest.newBuilder().setSessionId(record.getSessionId()).build();
-    return ask(channel, VolumesGrpc.getRenewSessionMethod(), request, limit).getSession();
+    return ask(channel, VolumesGrpc.getRenewSessionMethod(), request, limit);
   }
 
   private static <Q> SessionResponse ask(
@@ -203,7 +222,8 @@ final class VolumeSession implements AutoCloseable {
   private boolean renew(Duration limit) {
     long sent = nanoTime.getAsLong();
     try {
-      var _ = renew(channel, record, limit);
+      featureLevel = renew(channel, record, limit).getFeatureLevel();
+      renewedNanos = sent;
       clock.renewed(sent);
       return true;
     } catch (StatusRuntimeException e) {

@@ -2,9 +2,11 @@ package dev.trivet.mount;
 
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.CloseSessionResponse;
+import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
+import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.SessionRecord;
 import io.grpc.stub.StreamObserver;
@@ -12,6 +14,22 @@ import io.grpc.stub.StreamObserver;
 /** A cluster that opens every session, for as long as was asked, and always renews it. */
 class GrantedSessions extends VolumesGrpc.VolumesImplBase {
   private volatile long timeToLiveMillis;
+  private volatile VolumeResponse volume = VolumeResponse.getDefaultInstance();
+  private volatile boolean isReadOnly;
+
+  void setVolume(VolumeResponse volume) {
+    this.volume = volume;
+  }
+
+  void grantReadOnly() {
+    isReadOnly = true;
+  }
+
+  @Override
+  public void getVolume(GetVolumeRequest request, StreamObserver<VolumeResponse> answer) {
+    answer.onNext(volume);
+    answer.onCompleted();
+  }
 
   @Override
   public void openSession(OpenSessionRequest request, StreamObserver<SessionResponse> answer) {
@@ -26,7 +44,11 @@ class GrantedSessions extends VolumesGrpc.VolumesImplBase {
 
   private void grant(long sessionId, StreamObserver<SessionResponse> answer) {
     SessionRecord record =
-        SessionRecord.newBuilder().setSessionId(sessionId).setTtlMillis(timeToLiveMillis).build();
+        SessionRecord.newBuilder()
+            .setSessionId(sessionId)
+            .setTtlMillis(timeToLiveMillis)
+            .setIsReadOnly(isReadOnly)
+            .build();
     answer.onNext(SessionResponse.newBuilder().setSession(record).build());
     answer.onCompleted();
   }

@@ -13,6 +13,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,7 +39,7 @@ final class LastCloseTest {
             });
     try (SmallNode node = SmallNode.with(cluster);
         TrivetClient client = TrivetClient.connect(List.of(node.endpoint()))) {
-      OpenFiles files = new OpenFiles(calls(client), WriteBudget.ofHeap());
+      OpenFiles files = new OpenFiles(calls(client, System::nanoTime), WriteBudget.ofHeap());
       files.open(INODE).write(0, ByteBuffer.wrap(new byte[] {1}), 1);
       Thread lastClose = Thread.ofPlatform().start(() -> files.close(INODE));
       await().until(() -> !cluster.requests().isEmpty());
@@ -53,11 +55,40 @@ final class LastCloseTest {
     }
   }
 
-  private static SessionCalls calls(TrivetClient client) {
+  @Test
+  void bytesOutliveTheLastCloseWhileTheClusterDoesNotRespond() throws Exception {
+    AtomicLong now = new AtomicLong();
+    ScriptedChanges cluster =
+        new ScriptedChanges(
+            request -> {
+              if (request.getSequence() == 1) {
+                now.addAndGet(SessionCalls.PATIENCE.plusSeconds(1).toNanos());
+                throw ScriptedChanges.refusal(ErrorCode.NO_LEADER);
+              }
+              return ScriptedChanges.done(
+                  request,
+                  operation -> Attributes.newBuilder().setInode(INODE).setLinks(1).build());
+            });
+    try (SmallNode node = SmallNode.with(cluster);
+        TrivetClient client = TrivetClient.connect(List.of(node.endpoint()))) {
+      OpenFiles files = new OpenFiles(calls(client, now::get), WriteBudget.ofHeap());
+      files.open(INODE).write(3, ByteBuffer.wrap(new byte[] {1}), 1);
+      files.close(INODE);
+      assertThat(files.areClean()).isFalse();
+
+      files.writeBackOld();
+
+      assertThat(cluster.requests()).hasSize(2);
+      assertThat(offsets(cluster.requests().getLast())).containsExactly(3L);
+      assertThat(files.find(INODE)).isNull();
+    }
+  }
+
+  private static SessionCalls calls(TrivetClient client, LongSupplier nanoTime) {
     SessionClock clock =
         new SessionClock(
             System::nanoTime, Duration.ofMinutes(5), Duration.ofSeconds(1), System.nanoTime());
-    return new SessionCalls(client.channel(), clock, 7, System::nanoTime);
+    return new SessionCalls(client.channel(), clock, 7, nanoTime);
   }
 
   private static void awaitUnchecked(CountDownLatch latch) {

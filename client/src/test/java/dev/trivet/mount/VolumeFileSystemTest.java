@@ -6,18 +6,26 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.RequestFile;
+import dev.trivet.proto.api.ClusterSpace;
+import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.log.VolumeRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,11 +38,15 @@ final class VolumeFileSystemTest {
   private static final long ROOT = 1;
   private static final long FILE = 5;
   private static final long MADE = 6;
+  private static final int O_DSYNC = 010000;
+  private static final int O_DIRECT = 040000;
   private static final Duration TIME_TO_LIVE = Duration.ofMinutes(5);
 
   @TempDir private Path folder;
 
   private final AtomicLong now = new AtomicLong();
+  private volatile @Nullable ErrorCode rejection;
+  private ScriptedChanges cluster;
   private SmallNode node;
   private TrivetClient client;
   private VolumeSession session;
@@ -44,9 +56,16 @@ final class VolumeFileSystemTest {
   @BeforeEach
   void open() throws IOException {
     Attributes made = Attributes.newBuilder().setInode(MADE).setLinks(1).build();
-    node =
-        SmallNode.with(
-            new ScriptedChanges(request -> ScriptedChanges.done(request, operation -> made)));
+    cluster =
+        new ScriptedChanges(
+            request -> {
+              ErrorCode code = rejection;
+              if (code != null) {
+                throw ScriptedChanges.refusal(code);
+              }
+              return ScriptedChanges.done(request, operation -> made);
+            });
+    node = SmallNode.with(cluster);
     client = TrivetClient.connect(List.of(node.endpoint()));
     session = VolumeSession.open(client.channel(), "volume", "test", TIME_TO_LIVE, now::get);
     files = new OpenFiles(session.calls(), WriteBudget.ofHeap());
@@ -82,6 +101,116 @@ final class VolumeFileSystemTest {
 
     ByteBuffer readWithTheFirstHandle = body(40).putLong(0, 1);
     assertThat(answer(Opcode.READDIR, ROOT, readWithTheFirstHandle)).isEqualTo(Errno.EBADF);
+  }
+
+  @Test
+  void aDirectSynchronousWriteIsStoredBeforeItsResponse() throws Exception {
+    OpenFile file = openFile();
+
+    assertThat(write(100, O_DIRECT)).isZero();
+    assertThat(file.isClean()).isFalse();
+    assertThat(write(100, O_DIRECT | O_DSYNC)).isZero();
+    assertThat(file.isClean()).isTrue();
+  }
+
+  @Test
+  void everyFsyncFailsAfterBytesWereDropped() throws Exception {
+    var _ = openFile();
+    assertThat(write(100, 0)).isZero();
+    rejection = ErrorCode.QUOTA_EXCEEDED;
+    files.close(MADE);
+    rejection = null;
+
+    for (int opener = 0; opener < 2; opener++) {
+      var _ = openFile();
+      assertThat(answer(Opcode.FSYNC, MADE, body(16))).isEqualTo(Errno.EIO);
+      files.close(MADE);
+    }
+  }
+
+  @Test
+  void anIoctlIsRejectedAsOnOtherFileSystems() throws Exception {
+    assertThat(answer(Opcode.IOCTL, FILE, body(32))).isEqualTo(25);
+  }
+
+  @Test
+  void aCloseWithNothingToStoreDoesNotWaitForTheCluster() throws Exception {
+    var _ = openFile();
+    now.addAndGet(TIME_TO_LIVE.toNanos());
+
+    assertThat(answer(Opcode.FLUSH, MADE, body(24).putLong(0, 1))).isZero();
+  }
+
+  @Test
+  void fullDisksFailTheCallThatNeedsSpaceUntilThereIsRoomAgain() throws Exception {
+    var _ = openFile();
+    setAvailableDiskBytes(150);
+    assertThat(write(100, 0)).isZero();
+    setAvailableDiskBytes(50);
+
+    assertThat(write(100, 0)).isEqualTo(Errno.ENOSPC);
+    assertThat(answer(Opcode.MKDIR, ROOT, body(10).put(8, (byte) 'd'))).isEqualTo(Errno.ENOSPC);
+    assertThat(answer(Opcode.FSYNC, MADE, body(16))).isZero();
+    setAvailableDiskBytes(1000);
+    assertThat(write(100, 0)).isZero();
+  }
+
+  @Test
+  void aLoweredQuotaTakesEffect() throws Exception {
+    var _ = openFile();
+    assertThat(write(100, 0)).isZero();
+    setQuotaUsedUp();
+
+    fileSystem.writeBackOld();
+
+    assertThat(write(100, 0)).isEqualTo(Errno.EDQUOT);
+  }
+
+  @Test
+  void beforeFeatureLevelOneFallocateOnlyChecksTheRoom() throws Exception {
+    var _ = openFile();
+    setQuotaUsedUp();
+    assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isEqualTo(Errno.EDQUOT);
+    setAvailableDiskBytes(1000);
+
+    assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isZero();
+
+    assertThat(cluster.requests().getLast().getOperations(0).hasWrite()).isTrue();
+  }
+
+  @Test
+  void aReadOnlySessionIsMountedReadOnlyAndShowsTheFreeDiskSpace() throws Exception {
+    MountableMachine.require();
+    cluster.grantReadOnly();
+    setAvailableDiskBytes(40_960);
+    Path directory = Files.createDirectory(folder.resolve("mount"));
+    try (VolumeMount _ = VolumeMount.open(client, "volume", directory, "test")) {
+      assertThat(Files.readString(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1))
+          .contains(directory.toRealPath() + " " + Mounts.TYPE + " ro,");
+      Process stat = new ProcessBuilder("stat", "-f", "-c", "%a", directory.toString()).start();
+      assertThat(stat.getInputStream()).hasContent("10");
+      assertThat(stat.waitFor()).isZero();
+    }
+  }
+
+  private OpenFile openFile() {
+    OpenFile file = files.open(MADE);
+    file.adopt(Attributes.newBuilder().setInode(MADE).setLinks(1).build());
+    return file;
+  }
+
+  private int write(int bytes, int flags) throws IOException {
+    return answer(Opcode.WRITE, MADE, body(40 + bytes).putInt(16, bytes).putInt(32, flags));
+  }
+
+  private void setAvailableDiskBytes(long bytes) {
+    ClusterSpace space = ClusterSpace.newBuilder().setAvailableBytes(bytes).build();
+    cluster.setVolume(VolumeResponse.newBuilder().setSpace(space).build());
+  }
+
+  private void setQuotaUsedUp() {
+    VolumeRecord record = VolumeRecord.newBuilder().setQuotaBytes(100).setUsedBytes(100).build();
+    cluster.setVolume(VolumeResponse.newBuilder().setVolume(record).build());
   }
 
   private static ByteBuffer body(int bytes) {

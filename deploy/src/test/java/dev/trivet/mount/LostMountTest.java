@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.api.CloseSessionRequest;
@@ -160,10 +161,7 @@ final class LostMountTest extends MountedVolumes {
     copyToContainer();
     var _ =
         VolumesGrpc.newBlockingStub(client.channel())
-            .closeSession(
-                CloseSessionRequest.newBuilder()
-                    .setSessionId(client.volumes().get(volume).getSessionId())
-                    .build());
+            .closeSession(CloseSessionRequest.newBuilder().setSessionId(mount.sessionId()).build());
     await().atMost(30, TimeUnit.SECONDS).until(mount::isFenced);
 
     mount.close();
@@ -192,6 +190,48 @@ final class LostMountTest extends MountedVolumes {
       assertThat(mount.isFenced()).isFalse();
       assertThat(file).hasContent("before");
       assertThat(directory.resolve("other")).hasContent("meanwhile");
+    }
+  }
+
+  @Test
+  void killedProcessesEndWhileTheClusterIsUnreachableAndTheirWritesAreKept() throws Exception {
+    String python = ForeignProgram.PYTHON.require().toString();
+    try (VolumeMount mount = VolumeMount.open(client, volume, directory, "test", SHORT_LIFE);
+        Shell shell = new Shell()) {
+      // More files with unstored bytes than the mount has requests.
+      String script =
+          """
+          import os, sys
+          files = [os.open(f'{sys.argv[1]}/{n}', os.O_CREAT | os.O_WRONLY) for n in range(40)]
+          for file in files: os.write(file, b'ab')
+          print('written', flush=True)
+          input()
+          print('blocking', flush=True)
+          os.mkdir(f'{sys.argv[1]}/other')
+          """;
+      Process user = new ProcessBuilder(python, "-c", script, directory.toString()).start();
+      List<String> pids = cluster.nodes().stream().map(node -> "" + node.pid()).toList();
+      try (BufferedReader said = user.inputReader()) {
+        assertThat(said.readLine()).isEqualTo("written");
+        shell.run("kill -STOP " + String.join(" ", pids));
+        await().atMost(30, TimeUnit.SECONDS).until(() -> !mount.isCertain());
+        user.getOutputStream().write('\n');
+        user.getOutputStream().flush();
+        assertThat(said.readLine()).isEqualTo("blocking");
+
+        shell.run("kill -KILL " + user.pid());
+
+        await().atMost(45, TimeUnit.SECONDS).until(() -> !user.isAlive());
+      } finally {
+        shell.run("kill -CONT " + String.join(" ", pids));
+        user.destroyForcibly();
+      }
+      cluster.awaitReady(READY);
+      // A leader that resumes may find the short session expired.
+      await()
+          .atMost(60, TimeUnit.SECONDS)
+          .ignoreExceptions()
+          .until(() -> mount.isFenced() || client.volumes().get(volume).getUsedBytes() == 80);
     }
   }
 

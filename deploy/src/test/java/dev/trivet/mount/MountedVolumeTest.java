@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.mount.kernel.Mounts;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -101,7 +103,15 @@ final class MountedVolumeTest extends MountedVolumes {
   void aFileIsMadeLongerWithoutAByteForEachOfItsBlocks() throws Exception {
     try (VolumeMount _ = mount()) {
       assertThat(shell("fallocate -l 1000000 f && test $(stat -c %s f) = 1000000")).isZero();
-      assertThat(storedBytes()).isZero();
+      assertThat(storedBytes()).isEqualTo(1_000_000);
+    }
+  }
+
+  @Test
+  void timesOutsideTheStoredRangeAreClamped() throws Exception {
+    try (VolumeMount _ = mount()) {
+      assertThat(shell("touch -d 2300-01-01 f; stat -c %y f | grep ^2262")).isZero();
+      assertThat(shell("touch -d 1601-01-01 f; stat -c %x f | grep ^1677")).isZero();
     }
   }
 
@@ -115,22 +125,108 @@ final class MountedVolumeTest extends MountedVolumes {
 
   @Test
   void bytesThatCouldNotBeStoredAreNotShownLater() throws IOException {
-    String small = volume + "-small";
-    client.volumes().create(small, 20_000, false);
-    try (VolumeMount _ = VolumeMount.open(client, small, directory, "test", TIME_TO_LIVE)) {
+    try (VolumeMount _ = mountWithQuota(20_000)) {
       Path file = directory.resolve("file");
-      Files.createFile(file);
-      FileChannel last = FileChannel.open(file, StandardOpenOption.WRITE);
-      int _ = last.write(ByteBuffer.wrap(new byte[] {1}), 49_999);
-      last.close();
-      FileChannel all = FileChannel.open(file, StandardOpenOption.WRITE);
-      int _ =
-          all.write(ByteBuffer.wrap("lost!".repeat(10_000).getBytes(StandardCharsets.US_ASCII)));
+      try (FileChannel last =
+          FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        int _ = last.write(ByteBuffer.wrap(new byte[] {1}), 49_999);
+      }
+      byte[] bytes = "lost!".repeat(10_000).getBytes(StandardCharsets.US_ASCII);
+      try (FileChannel all = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        assertThatThrownBy(() -> all.write(ByteBuffer.wrap(bytes))).hasMessageContaining("quota");
+        assertThat(read(file)).doesNotContain("lost");
 
-      assertThatThrownBy(all::close).isInstanceOf(IOException.class);
-
-      await().until(() -> read(file).startsWith("\0"));
+        int accepted = all.write(ByteBuffer.wrap(bytes), 50_000);
+        assertThat(accepted).isEqualTo(20_000 - 2 * 512 - 1);
+        assertThat(read(file)).hasSize(50_000 + accepted);
+      }
     }
+  }
+
+  @Test
+  void everyAppendToAFullVolumeIsStoredOrFails() throws Exception {
+    try (VolumeMount _ = mountWithQuota(10_000)) {
+      String script =
+          "n=0; for i in $(seq 30); do if printf '%0999d\\n' 0 >>log; then n=$((n+1)); fi; done;"
+              + " test $n = 8; test $(wc -l <log) = 8";
+
+      assertThat(shell(script)).isZero();
+      assertThat(directory.resolve("log")).hasSize(10_000 - 2 * 512);
+    }
+  }
+
+  @Test
+  void acceptedBytesKeepTheirRoomAndCanBeOverwrittenOnAFullVolume() throws Exception {
+    try (VolumeMount _ = mountWithQuota(10_000);
+        FileChannel sparse =
+            FileChannel.open(
+                directory.resolve("f"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      assertThat(sparse.write(ByteBuffer.allocate(8976), 4096)).isEqualTo(8976);
+
+      assertThatThrownBy(() -> Files.createDirectory(directory.resolve("d")))
+          .hasMessageContaining("quota");
+      assertThatThrownBy(() -> sparse.write(ByteBuffer.allocate(1), 0))
+          .hasMessageContaining("quota");
+      assertThat(sparse.write(ByteBuffer.allocate(4096), 4096)).isEqualTo(4096);
+      sparse.force(true);
+    }
+  }
+
+  @Test
+  void aQuotaThatIsRaisedTakesEffectWhileMounted() throws Exception {
+    try (VolumeMount _ = mountWithQuota(10_000)) {
+      assertThat(shell("head -c 20000 /dev/zero >f")).isNotZero();
+
+      var _ =
+          VolumesGrpc.newBlockingStub(client.channel())
+              .updateVolume(
+                  UpdateVolume.newBuilder()
+                      .setName(volume + "-small")
+                      .setQuotaBytes(100_000)
+                      .build());
+
+      assertThat(shell("head -c 20000 /dev/zero >>f; sync f")).isZero();
+    }
+  }
+
+  @Test
+  void fallocateIsRejectedBeyondTheQuotaAndItsReservationSurvivesARemount() throws Exception {
+    try (VolumeMount _ = mountWithQuota(2 << 20)) {
+      assertThat(shell("fallocate -l 100M huge")).isNotZero();
+      assertThat(shell("fallocate -l 1M mine")).isZero();
+    }
+    try (VolumeMount _ = VolumeMount.open(client, volume + "-small", directory, "test")) {
+      assertThat(shell("head -c 1M /dev/zero >filler")).isNotZero();
+      assertThat(shell("dd if=/dev/urandom of=mine bs=64k count=16 conv=notrunc,fsync")).isZero();
+    }
+  }
+
+  @Test
+  void fallocateKeepsDataAndReservedRangesReadAsZeros() throws Exception {
+    byte[] expected = new byte[15_000];
+    Path file = directory.resolve("f");
+    try (VolumeMount _ = mount();
+        FileChannel channel =
+            FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      for (int at = 50; at < 10_000; at += 100) {
+        expected[at] = 1;
+        int _ = channel.write(ByteBuffer.wrap(expected, at, 1), at);
+      }
+      channel.force(true);
+      assertThat(shell("fallocate -o 10 -l 19990 f")).isZero();
+      expected[12_000] = 2;
+      int _ = channel.write(ByteBuffer.wrap(expected, 12_000, 1), 12_000);
+      channel.truncate(expected.length);
+    }
+    try (VolumeMount _ = mount()) {
+      assertThat(file).hasBinaryContent(expected);
+      assertThat(storedBytes()).isEqualTo(expected.length - 10);
+    }
+  }
+
+  private VolumeMount mountWithQuota(long quotaBytes) {
+    client.volumes().create(volume + "-small", quotaBytes, false);
+    return VolumeMount.open(client, volume + "-small", directory, "test", TIME_TO_LIVE);
   }
 
   @Test

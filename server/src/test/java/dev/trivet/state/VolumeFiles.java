@@ -98,6 +98,7 @@ final class VolumeFiles {
         }
         yield Attributes.getDefaultInstance();
       }
+      case ALLOCATE -> throw new IllegalArgumentException("generated programs do not allocate");
       case KIND_NOT_SET -> throw ErrorCode.INVALID_ARGUMENT.exception();
     };
   }

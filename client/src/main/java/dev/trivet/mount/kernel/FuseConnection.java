@@ -35,11 +35,14 @@ public final class FuseConnection implements AutoCloseable {
   private static final int O_RDWR = 2;
   private static final int O_CLOEXEC = 0x80000;
   private static final long FUSE_DEV_IOC_CLONE = 0x8004e500L;
+  private static final long MS_RDONLY = 1;
   private static final long MS_NOSUID = 2;
   private static final long MS_NODEV = 4;
 
   private final Path directory;
   private final RequestHandler handler;
+  private final RunningRequests running;
+  private final Thread watcher;
   private final RequestPool requests = new RequestPool(MAX_REQUESTS, MAX_TRANSFER_BYTES);
   private final List<Integer> descriptors = new ArrayList<>();
   private final List<Thread> readers = new ArrayList<>();
@@ -56,6 +59,8 @@ public final class FuseConnection implements AutoCloseable {
   private FuseConnection(Path directory, RequestHandler handler) {
     this.directory = directory;
     this.handler = handler;
+    this.running = new RunningRequests(handler::isStalled);
+    this.watcher = Thread.ofPlatform().name("fuse-watcher").daemon().unstarted(running::watch);
   }
 
   /**
@@ -68,10 +73,17 @@ public final class FuseConnection implements AutoCloseable {
    */
   public static FuseConnection mount(Path directory, String source, RequestHandler handler)
       throws IOException {
+    return mount(directory, source, handler, false);
+  }
+
+  /** As the other; the kernel rejects every change to a read-only mount with EROFS. */
+  public static FuseConnection mount(
+      Path directory, String source, RequestHandler handler, boolean isReadOnly)
+      throws IOException {
     FuseConnection connection = new FuseConnection(directory, handler);
     boolean isServed = false;
     try {
-      connection.begin(source);
+      connection.begin(source, isReadOnly);
       isServed = true;
       return connection;
     } finally {
@@ -81,7 +93,7 @@ public final class FuseConnection implements AutoCloseable {
     }
   }
 
-  private void begin(String source) throws IOException {
+  private void begin(String source, boolean isReadOnly) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
       int first = openDevice(state, arena);
@@ -96,7 +108,7 @@ public final class FuseConnection implements AutoCloseable {
               arena.allocateFrom(source),
               arena.allocateFrom(directory.toString()),
               arena.allocateFrom(Mounts.TYPE),
-              MS_NOSUID | MS_NODEV,
+              MS_NOSUID | MS_NODEV | (isReadOnly ? MS_RDONLY : 0),
               arena.allocateFrom(options)),
           "mount at " + directory);
       isMounted = true;
@@ -181,6 +193,7 @@ public final class FuseConnection implements AutoCloseable {
   }
 
   private void start() {
+    watcher.start();
     for (int i = 0; i < descriptors.size(); i++) {
       int descriptor = descriptors.get(i);
       readers.add(
@@ -201,6 +214,7 @@ public final class FuseConnection implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    watcher.interrupt();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
       descriptors.forEach(descriptor -> Libc.close(state, descriptor));
@@ -236,19 +250,27 @@ public final class FuseConnection implements AutoCloseable {
 
   private void dispatch(Request request) {
     switch (request.opcode()) {
-      // Nothing is kept per lookup, so there is nothing to forget; an interrupted call is left to
-      // its deadline, as its outcome must be known.
-      case Opcode.FORGET, Opcode.BATCH_FORGET, Opcode.INTERRUPT -> requests.giveBack(request);
+      // Nothing is kept per lookup, so there is nothing to forget.
+      case Opcode.FORGET, Opcode.BATCH_FORGET -> requests.giveBack(request);
+      case Opcode.INTERRUPT -> {
+        running.interrupt(request.body().getLong(0));
+        requests.giveBack(request);
+      }
       default -> workers.execute(() -> handle(request));
     }
   }
 
   private void handle(Request request) {
     try {
-      handler.handle(request);
+      if (running.begin(request)) {
+        handler.handle(request);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       LOG.error("opcode {} on inode {} failed", request.opcode(), request.node(), e);
     } finally {
+      running.end(request);
       if (!request.isAnswered()) {
         request.sendError(Errno.EIO);
       }

@@ -4,6 +4,7 @@ import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ public final class Mounts {
   /** Directories with a Trivet mount at or below {@code root}, the latest mount first. */
   public static List<Path> below(Path root) throws IOException {
     List<Path> found = new ArrayList<>();
-    for (String line : Files.readAllLines(TABLE)) {
+    for (String line : lines(TABLE)) {
       int separator = line.indexOf(" - ");
       if (separator > 0 && line.startsWith(TYPE + " ", separator + 3)) {
         Path directory = Path.of(unescape(line.split(" ", 6)[4]));
@@ -48,7 +49,7 @@ public final class Mounts {
    */
   static @Nullable String deviceAt(Path directory) throws IOException {
     String device = null;
-    for (String line : Files.readAllLines(TABLE)) {
+    for (String line : lines(TABLE)) {
       String[] fields = line.split(" ", 6);
       if (unescape(fields[4]).equals(directory.toString())) {
         device = fields[2];
@@ -153,6 +154,11 @@ public final class Mounts {
       return -Libc.umount2(
           arena.allocate(Libc.CALL_STATE), arena.allocateFrom(directory.toString()), flags);
     }
+  }
+
+  /** Other programs' mount points may contain any bytes, carriage returns included. */
+  static List<String> lines(Path table) throws IOException {
+    return List.of(new String(Files.readAllBytes(table), StandardCharsets.UTF_8).split("\n"));
   }
 
   /** The table writes space, tab, newline and backslash as octal escapes. */

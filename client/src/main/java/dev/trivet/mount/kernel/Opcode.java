@@ -29,10 +29,29 @@ public final class Opcode {
   public static final int CREATE = 35;
   public static final int INTERRUPT = 36;
   public static final int DESTROY = 38;
+  public static final int IOCTL = 39;
   public static final int BATCH_FORGET = 42;
   public static final int FALLOCATE = 43;
   public static final int READDIRPLUS = 44;
   public static final int RENAME2 = 45;
 
   private Opcode() {}
+
+  /** Whether a request only closes something, and so reports nothing about the file system. */
+  public static boolean isClose(int opcode) {
+    return opcode == FLUSH || opcode == RELEASE || opcode == RELEASEDIR || opcode == DESTROY;
+  }
+
+  /** Whether a request adds, removes or moves a name. */
+  static boolean changesNames(int opcode) {
+    return switch (opcode) {
+      case SYMLINK, MKNOD, MKDIR, UNLINK, RMDIR, RENAME, RENAME2, LINK, CREATE -> true;
+      default -> false;
+    };
+  }
+
+  /** Whether a request changes names, attributes or data. */
+  static boolean isChange(int opcode) {
+    return changesNames(opcode) || opcode == SETATTR || opcode == WRITE || opcode == FALLOCATE;
+  }
 }

@@ -5,6 +5,8 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +21,7 @@ public final class Request {
   private static final Logger LOG = LoggerFactory.getLogger(Request.class);
   private static final int IN_HEADER_BYTES = 40;
   private static final int OUT_HEADER_BYTES = 16;
+  private static final int FUSE_WRITE_CACHE = 1;
 
   /** More than names, paths and numbers take; what is longer brings bytes of a file. */
   private static final int LONGEST_SHORT_BYTES = 8192;
@@ -33,7 +36,8 @@ public final class Request {
   private final Answer shortAnswer;
   private Answer answer;
   private int descriptor;
-  private boolean isAnswered;
+  private final AtomicBoolean isAnswered = new AtomicBoolean();
+  private volatile CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
 
   /** Where an answer is put together: all of it, and what follows its header. */
   private record Answer(MemorySegment out, ByteBuffer header, ByteBuffer body) {
@@ -60,14 +64,64 @@ public final class Request {
   /** Blocks until the kernel has a request; returns its length or {@code -errno}. */
   long receive(int fromDescriptor) {
     descriptor = fromDescriptor;
-    isAnswered = false;
+    isAnswered.set(false);
+    abandoned = new CompletableFuture<>();
     long length = Libc.read(state, fromDescriptor, in, in.byteSize());
     answer = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
     return length;
   }
 
   boolean isAnswered() {
-    return isAnswered;
+    return isAnswered.get();
+  }
+
+  /** The kernel's number for this request. */
+  long unique() {
+    return inBytes.getLong(8);
+  }
+
+  /** The calling thread; 0 if it is outside this process's PID namespace. */
+  int pid() {
+    return inBytes.getInt(32);
+  }
+
+  /** Whether this writes back pages of a mapped file: no program waits for the result. */
+  public boolean isPageWriteBack() {
+    return opcode() == Opcode.WRITE && (body().getInt(20) & FUSE_WRITE_CACHE) != 0;
+  }
+
+  /** Whether the caller was released with an error; the handler's response is then discarded. */
+  public boolean isAbandoned() {
+    return abandoned.isDone();
+  }
+
+  /** Waits until the work has ended, in whatever way, or this request is abandoned. */
+  public void awaitUnlessAbandoned(CompletableFuture<?> work) {
+    var _ = CompletableFuture.anyOf(work, abandoned).handle((result, failure) -> true).join();
+  }
+
+  /**
+   * Responds with an error while the handler is still running, unless it has responded. The only
+   * method that another thread may call.
+   */
+  synchronized void abandon(int errno) {
+    if (isAnswered.getAndSet(true)) {
+      return;
+    }
+    abandoned.complete(true);
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment out = arena.allocate(OUT_HEADER_BYTES, 8);
+      ByteBuffer header = out.asByteBuffer().order(ByteOrder.nativeOrder());
+      header.putInt(OUT_HEADER_BYTES).putInt(-errno).putLong(unique());
+      // Fails only if the kernel has stopped waiting.
+      var _ = Libc.write(arena.allocate(Libc.CALL_STATE), descriptor, out, OUT_HEADER_BYTES);
+    }
+  }
+
+  /** False if the request was abandoned first. */
+  private synchronized boolean claimResponse() {
+    isAnswered.set(true);
+    return !isAbandoned();
   }
 
   /** One of {@link Opcode}, or one that is not supported. */
@@ -126,11 +180,13 @@ public final class Request {
 
   /** For requests that get no answer (forget, interrupt). */
   public void sendNothing() {
-    isAnswered = true;
+    isAnswered.set(true);
   }
 
   private void send(int errno, int bodyBytes) {
-    isAnswered = true;
+    if (!claimResponse()) {
+      return;
+    }
     int length = OUT_HEADER_BYTES + bodyBytes;
     answer.header().putInt(0, length).putInt(4, -errno).putLong(8, inBytes.getLong(8));
     long result = Libc.write(state, descriptor, answer.out(), length);

@@ -8,4 +8,9 @@ public interface RequestHandler {
    * this returns or throws is answered EIO.
    */
   void handle(Request request);
+
+  /** Whether requests are waiting for storage that has not responded for several seconds. */
+  default boolean isStalled() {
+    return false;
+  }
 }

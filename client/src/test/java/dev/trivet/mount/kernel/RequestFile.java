@@ -25,10 +25,14 @@ public final class RequestFile implements AutoCloseable {
    * @param body what follows the header, in native byte order
    */
   public RequestFile(Path file, int opcode, long node, ByteBuffer body) throws IOException {
+    this(file, opcode, node, body, 0);
+  }
+
+  RequestFile(Path file, int opcode, long node, ByteBuffer body, long unique) throws IOException {
     this.file = file;
     int length = HEADER_BYTES + body.remaining();
     ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
-    bytes.putInt(0, length).putInt(4, opcode).putLong(16, node);
+    bytes.putInt(0, length).putInt(4, opcode).putLong(8, unique).putLong(16, node);
     bytes.position(HEADER_BYTES).put(body);
     Files.write(file, bytes.array());
     Arena arena = Arena.ofAuto();

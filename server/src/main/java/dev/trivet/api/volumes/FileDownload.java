@@ -96,8 +96,10 @@ final class FileDownload {
           slice.getExtent().getOffset(),
           slice.getLength(),
           this::send);
-    } else {
+    } else if (slice.hasInline()) {
       send(slice.getInline());
+    } else {
+      sendZeros(slice.getLength());
     }
   }
 

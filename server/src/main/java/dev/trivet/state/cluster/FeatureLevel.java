@@ -2,6 +2,7 @@ package dev.trivet.state.cluster;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
@@ -46,6 +47,10 @@ public final class FeatureLevel {
           REVOKE_STORAGE ->
           STORAGE_CONTROL;
       case DELETE_VOLUME -> command.getDeleteVolume().getPurge() ? STORAGE_CONTROL : 0;
+      case MUTATE_VOLUME ->
+          command.getMutateVolume().getOperationsList().stream().anyMatch(Operation::hasAllocate)
+              ? STORAGE_CONTROL
+              : 0;
       default -> 0;
     };
   }

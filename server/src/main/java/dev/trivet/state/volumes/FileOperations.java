@@ -2,6 +2,7 @@ package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.OperationResult;
@@ -86,6 +87,34 @@ final class FileOperations {
         .getAttributesBuilder()
         .setSizeBytes(
             Math.max(inode.getAttributes().getSizeBytes(), operation.getMinimumSizeBytes()))
+        .setModifyTimeNanos(volume.nowNanos())
+        .setChangeTimeNanos(volume.nowNanos());
+    return VolumeWriter.result(inode);
+  }
+
+  /** Reserves the holes of a range against the quota. */
+  static OperationResult allocate(VolumeWriter volume, Allocate operation) {
+    InodeRecord.Builder inode = volume.inode(operation.getInode());
+    Modes.requireRegular(inode.getAttributes());
+    long from = operation.getOffset();
+    long to = from + operation.getLength();
+    requireSize(from);
+    requireSize(operation.getLength());
+    requireSize(to);
+    SliceMap slices = new SliceMap(volume, inode);
+    long holeBytes = slices.holeBytes(from, to);
+    if (holeBytes > 0) {
+      // Keeps the volume's count from overflowing where there is no quota.
+      if (holeBytes > MAX_FILE_BYTES - volume.usedBytes()) {
+        throw ErrorCode.QUOTA_EXCEEDED.exception("a volume can reserve at most 2^62 bytes");
+      }
+      volume.addStored(inode, holeBytes);
+      volume.requireQuota();
+      slices.fillHoles(from, to);
+    }
+    inode
+        .getAttributesBuilder()
+        .setSizeBytes(Math.max(inode.getAttributes().getSizeBytes(), to))
         .setModifyTimeNanos(volume.nowNanos())
         .setChangeTimeNanos(volume.nowNanos());
     return VolumeWriter.result(inode);

@@ -110,6 +110,7 @@ public final class Mutations {
       case LINK -> NameOperations.link(volume, operation.getLink());
       case SET_ATTRIBUTES -> FileOperations.setAttributes(volume, operation.getSetAttributes());
       case WRITE -> FileOperations.write(volume, operation.getWrite());
+      case ALLOCATE -> FileOperations.allocate(volume, operation.getAllocate());
       case RELEASE -> FileOperations.release(volume, operation.getRelease());
       case KIND_NOT_SET -> throw unknown(volume, operation);
     };

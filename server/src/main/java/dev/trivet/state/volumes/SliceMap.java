@@ -13,6 +13,7 @@ import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>All offsets are below 2^62, so that signed numbers do.
  */
 final class SliceMap {
+  /** With inline slices of 64 KiB, 4 MiB in memory. */
+  private static final int SLICES_AT_ONCE = 64;
+
   private final VolumeWriter volume;
   private final InodeRecord.Builder inode;
   private final EntryContext context;
@@ -55,6 +59,48 @@ final class SliceMap {
   /** Removes all bytes from an offset on; the caller's operation cannot fail any more. */
   void truncate(long size) {
     cut(size, Long.MAX_VALUE, volume::relieve);
+  }
+
+  /** How many bytes of a range no slice covers. */
+  long holeBytes(long from, long to) {
+    return visitHoles(from, to, hole -> {});
+  }
+
+  /**
+   * Covers the holes of a range with slices that have no source. The caller has counted them as
+   * stored, and its operation cannot fail any more.
+   */
+  void fillHoles(long from, long to) {
+    var _ =
+        visitHoles(
+            from,
+            to,
+            hole -> {
+              write(hole);
+              volume.relieve();
+            });
+  }
+
+  /** Returns the total length of the holes. */
+  private long visitHoles(long from, long to, Consumer<Slice> visitor) {
+    long total = 0;
+    long at = from;
+    while (at < to) {
+      List<Slice> page = find(context.rows(), volume.id(), content, at, to, SLICES_AT_ONCE);
+      if (page.size() < SLICES_AT_ONCE) {
+        // An empty slice marks the end of the last hole.
+        page.add(Slice.newBuilder().setOffset(to).build());
+      }
+      for (Slice slice : page) {
+        long length = slice.getOffset() - at;
+        if (length > 0) {
+          visitor.accept(Slice.newBuilder().setOffset(at).setLength(length).build());
+          total += length;
+        }
+        at = end(slice);
+      }
+    }
+    return total;
   }
 
   /** Makes a hole. */
@@ -150,6 +196,9 @@ final class SliceMap {
     if (slice.hasExtent()) {
       ExtentRange range = slice.getExtent();
       return part.setExtent(range.toBuilder().setOffset(range.getOffset() + skipped)).build();
+    }
+    if (!slice.hasInline()) {
+      return part.build();
     }
     ByteString bytes = slice.getInline();
     return part.setInline(bytes.substring((int) skipped, (int) (skipped + to - from))).build();

@@ -1,0 +1,252 @@
+package dev.trivet.mount;
+
+import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.GetVolumeRequest;
+import dev.trivet.proto.api.VolumeResponse;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.log.VolumeRecord;
+import java.nio.ByteBuffer;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits everything that takes space, so that a full quota or full disks fail the call that needs
+ * the space and never a later write-back.
+ *
+ * <p>The mount is the volume's only writer, so it can keep a lower bound of the room. An operation
+ * that fits runs without a request to the cluster. One that does not fit runs alone, after all
+ * accepted bytes are stored and the room is measured again: the result is then exact, and it cannot
+ * take room that accepted bytes need. Safe for many threads.
+ */
+final class VolumeSpace {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeSpace.class);
+
+  /** What each inode counts in the quota, beside its bytes. */
+  private static final long INODE_BYTES = 512;
+
+  /** Shown as free when there is no quota and the nodes do not report their disks. */
+  private static final long UNKNOWN_FREE_BYTES = 1L << 50;
+
+  private static final int RESERVING_FEATURE_LEVEL = 1;
+
+  /** What statfs shows. */
+  record Usage(long totalBytes, long freeBytes, long inodes) {}
+
+  private final VolumeSession session;
+  private final SessionCalls calls;
+  private final OpenFiles files;
+  private final GetVolumeRequest getVolume;
+  private final Allowance quota = new Allowance();
+  private final Allowance disks = new Allowance();
+
+  /** Shared by operations that fit; exclusive for one that may not. */
+  private final ReentrantReadWriteLock admission = new ReentrantReadWriteLock();
+
+  /** Whether full disks were logged since they last had room; guarded by the exclusive lock. */
+  private boolean isFullLogged;
+
+  VolumeSpace(VolumeSession session, OpenFiles files) {
+    this.session = session;
+    this.calls = session.calls();
+    this.files = files;
+    this.getVolume = GetVolumeRequest.newBuilder().setName(session.volume()).build();
+  }
+
+  /**
+   * Accepts bytes for a file whose attributes are known.
+   *
+   * @param mayBeShort whether to accept the part that fits in the quota if not all does
+   * @return how many were accepted
+   */
+  int write(OpenFile file, long offset, ByteBuffer data, long nowNanos, boolean mayBeShort) {
+    int length = data.remaining();
+    return admit(
+        file.maxGrowth(offset, length),
+        length,
+        () -> {
+          files.write(file, offset, data, nowNanos);
+          return length;
+        },
+        room -> writeAtLimit(file, offset, data, nowNanos, mayBeShort, room));
+  }
+
+  private int writeAtLimit(
+      OpenFile file, long offset, ByteBuffer data, long nowNanos, boolean mayBeShort, long room) {
+    int length = data.remaining();
+    if (file.mayOverwriteUncounted(offset)) {
+      try {
+        file.storeNow(offset, data.duplicate(), nowNanos);
+        return length;
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.QUOTA_EXCEEDED) {
+          throw e;
+        }
+      }
+    }
+    int count = (int) Math.min(length, length - file.maxGrowth(offset, length) + room);
+    if (count < length) {
+      // After a short write the kernel may keep the rest in its cache, where readers would see it
+      // if it were inside the file.
+      if (count == 0 || !mayBeShort || offset + count < file.storedEnd()) {
+        throw new ErrnoException(Errno.EDQUOT);
+      }
+      files.distrustCache(file.inode());
+    }
+    files.write(file, offset, data.slice(data.position(), count), nowNanos);
+    return count;
+  }
+
+  /**
+   * Reserves a range of a file whose attributes are known. Before feature level 1 the room is only
+   * checked.
+   */
+  void allocate(OpenFile file, long offset, long length) {
+    boolean canReserve = session.featureLevel() >= RESERVING_FEATURE_LEVEL;
+    Supplier<Attributes> change =
+        () -> canReserve ? file.reserve(offset, length) : file.grow(offset + length);
+    long growth = file.maxGrowth(offset, length);
+    var _ =
+        admit(
+            growth,
+            growth,
+            change,
+            room -> {
+              if (!canReserve && file.maxGrowth(offset, length) > room) {
+                throw new ErrnoException(Errno.EDQUOT);
+              }
+              return change.get();
+            });
+  }
+
+  /** Runs a change that creates an inode. */
+  Attributes create(Supplier<Attributes> change) {
+    return admit(INODE_BYTES, INODE_BYTES, change, room -> change.get());
+  }
+
+  /** An operation that may not fit in the quota, run while nothing is left to write back. */
+  private interface AtLimit<T> {
+    T run(long roomBytes);
+  }
+
+  private <T> T admit(long quotaBytes, long diskBytes, Supplier<T> fitting, AtLimit<T> atLimit) {
+    admission.readLock().lock();
+    try {
+      if (tryCharge(quotaBytes, diskBytes)) {
+        return runCharged(quotaBytes, diskBytes, fitting);
+      }
+    } finally {
+      admission.readLock().unlock();
+    }
+    admission.writeLock().lock();
+    try {
+      Room room = measure();
+      if (room.hasUnstored() && (quotaBytes > room.quotaBytes() || diskBytes > room.diskBytes())) {
+        files.writeBackAccepted();
+        room = measure();
+      }
+      requireDisks(room, diskBytes);
+      quota.charge(quotaBytes);
+      disks.charge(diskBytes);
+      long left = room.quotaBytes();
+      return runCharged(
+          quotaBytes, diskBytes, quotaBytes <= left ? fitting : () -> atLimit.run(left));
+    } finally {
+      admission.writeLock().unlock();
+    }
+  }
+
+  private boolean tryCharge(long quotaBytes, long diskBytes) {
+    disks.lowerTo(Allowance.bounded(files.mutations().takeReportedDiskBytes()));
+    if (!quota.tryCharge(quotaBytes)) {
+      return false;
+    }
+    if (!disks.tryCharge(diskBytes)) {
+      quota.settle(quotaBytes);
+      return false;
+    }
+    return true;
+  }
+
+  private <T> T runCharged(long quotaBytes, long diskBytes, Supplier<T> operation) {
+    try {
+      return operation.get();
+    } finally {
+      quota.settle(quotaBytes);
+      disks.settle(diskBytes);
+    }
+  }
+
+  private void requireDisks(Room room, long bytes) {
+    if (bytes <= room.diskBytes()) {
+      isFullLogged = false;
+      return;
+    }
+    if (!isFullLogged) {
+      isFullLogged = true;
+      LOG.warn(
+          "the cluster's disks have no room for volume {}; the trash holds {} bytes, which"
+              + " 'trivet volume rm --purge' frees",
+          session.volume(),
+          room.response().getSpace().getTrash().getSizeBytes());
+    }
+    throw new ErrnoException(Errno.ENOSPC);
+  }
+
+  /** The smaller of the room in the quota and on the disks. */
+  Usage usage() {
+    Room room = measure();
+    VolumeRecord record = room.response().getVolume();
+    long free = Math.min(room.quotaBytes(), room.diskBytes());
+    if (record.getQuotaBytes() != 0) {
+      return new Usage(Allowance.bounded(record.getQuotaBytes()), free, record.getInodeCount());
+    }
+    free = Math.min(free, UNKNOWN_FREE_BYTES);
+    return new Usage(usedBytes(record) + free, free, record.getInodeCount());
+  }
+
+  /** Picks up a changed quota and other clients' use of the disks, if the cluster responds. */
+  void refresh() {
+    try {
+      var _ = measure(() -> calls.callOnce(VolumesGrpc.getGetVolumeMethod(), getVolume));
+    } catch (TrivetException e) {
+      LOG.debug("the free space of volume {} could not be refreshed", session.volume(), e);
+    }
+  }
+
+  /** What is free once all accepted bytes are stored; exact if there were none. */
+  private record Room(
+      long quotaBytes, long diskBytes, boolean hasUnstored, VolumeResponse response) {}
+
+  private Room measure() {
+    return measure(() -> calls.call(VolumesGrpc.getGetVolumeMethod(), getVolume));
+  }
+
+  private Room measure(Supplier<VolumeResponse> request) {
+    // In this order, bytes that move meanwhile are counted twice rather than not at all.
+    long quotaMark = quota.mark();
+    long diskMark = disks.mark();
+    long unstored = files.unstoredBytes();
+    VolumeResponse response = request.get();
+    VolumeRecord record = response.getVolume();
+    long quotaFree =
+        record.getQuotaBytes() == 0
+            ? Allowance.UNLIMITED
+            : Math.max(0, Allowance.bounded(record.getQuotaBytes()) - usedBytes(record) - unstored);
+    long diskFree =
+        response.hasSpace()
+            ? Math.max(0, Allowance.bounded(response.getSpace().getAvailableBytes()) - unstored)
+            : Allowance.UNLIMITED;
+    quota.measured(quotaMark, quotaFree);
+    disks.measured(diskMark, diskFree);
+    return new Room(quotaFree, diskFree, unstored > 0, response);
+  }
+
+  private static long usedBytes(VolumeRecord record) {
+    return record.getUsedBytes() + record.getInodeCount() * INODE_BYTES;
+  }
+}
