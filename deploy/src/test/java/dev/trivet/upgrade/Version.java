@@ -1,0 +1,96 @@
+package dev.trivet.upgrade;
+
+import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.LocalCluster;
+import dev.trivet.local.NodeProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A build of Trivet that can run a node.
+ *
+ * @param java the JVM command line, up to the main class
+ */
+record Version(List<String> java) {
+  /** The commit of the released version. */
+  static final String RELEASE = "542c8b9e";
+
+  private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
+  private static final long BUILD_MINUTES = 15;
+
+  /** The version under test. */
+  static Version current() {
+    return new Version(LocalCluster.java(List.of(QUICK_START)));
+  }
+
+  /**
+   * The released version, built in {@code directory} from the Git history unless the system
+   * property {@code trivet.release.libraries} names the {@code lib} directory of an existing build.
+   */
+  static Version released(Path directory) throws IOException, InterruptedException {
+    String prebuilt = System.getProperty("trivet.release.libraries", "");
+    Path libraries = prebuilt.isEmpty() ? build(directory) : Path.of(prebuilt);
+    return new Version(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
+            "-Xmx256m",
+            QUICK_START,
+            "-cp",
+            libraries + "/*"));
+  }
+
+  /**
+   * Starts a node; it may not be ready yet.
+   *
+   * @param members the addresses of all initial members, by name
+   */
+  void start(NodeProcess node, Map<String, NodeProcess.Addresses> members) throws IOException {
+    NodeProcess.Addresses own = Objects.requireNonNull(members.get(node.name()));
+    List<String> initial = new ArrayList<>();
+    members.forEach(
+        (name, at) ->
+            initial.add("%s=%s/%s/%s".formatted(name, at.raft(), at.peer(), at.client())));
+    List<String> command = new ArrayList<>(java);
+    command.addAll(List.of(LocalCluster.MAIN, "serve", "--name", node.name()));
+    command.addAll(List.of("--data", node.folder().toString(), "--client", own.client()));
+    command.addAll(List.of("--raft", own.raft(), "--peer", own.peer()));
+    command.addAll(List.of("--initial", String.join(",", initial)));
+    node.start(command);
+  }
+
+  private static Path build(Path directory) throws IOException, InterruptedException {
+    Path sources = Files.createDirectories(directory.resolve("sources"));
+    Path log = directory.resolve("build.log");
+    String archive = directory.resolve("sources.tar").toAbsolutePath().toString();
+    String git = ForeignProgram.GIT.require().toString();
+    // Tests run in the module's directory; from there Git would archive only that module.
+    run(Path.of(".."), log, git, "archive", "--output", archive, RELEASE);
+    run(sources, log, "tar", "-xf", archive);
+    run(sources, log, "mvn", "-B", "-q", "-pl", "deploy", "-am", "package", "-DskipTests");
+    return sources.resolve("deploy/target/trivet/lib");
+  }
+
+  private static void run(Path directory, Path log, String... command)
+      throws IOException, InterruptedException {
+    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    Process process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      if (!process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
+        throw new IOException(
+            "%s failed or timed out:%n%s"
+                .formatted(String.join(" ", command), Files.readString(log)));
+      }
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+}
