@@ -40,6 +40,12 @@ final class MemberFaults {
                 MemberFaults::replace)
             .ofTrivet(),
         FaultKind.of(
+                "member-replaced-lagging",
+                "the same, while another member still lacks extents",
+                LaggingReplacement::inflict)
+            .onlyWhenNamed()
+            .ofTrivet(),
+        FaultKind.of(
                 "disk-wiped",
                 "a node loses its folder and is admitted anew",
                 scene -> wipe(scene, scene.any().local()))
@@ -105,7 +111,7 @@ final class MemberFaults {
 
   private static Inflicted replace(Scene scene) throws InterruptedException {
     LocalNode victim = scene.any().local();
-    Members.remove(scene, victim);
+    var _ = Members.remove(scene, victim);
     boolean hasEnded = Waiting.comes(END, () -> !victim.isRunning());
     return Inflicted.on(
         List.of(victim),

@@ -9,6 +9,8 @@ import dev.trivet.proto.api.MemberStatus;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Changes of the members, each asked for until it is seen: a refusal may be a leader's change. */
@@ -18,6 +20,12 @@ final class Members {
   private static final String VOTER = "VOTER";
   private static final long LIMIT_MILLIS = 90_000;
   private static final long ASK_MILLIS = 1_000;
+
+  /**
+   * An admission that is rejected for this long is forced. If extents are lost, the run must go on
+   * so that the workloads can report which ones.
+   */
+  private static final long FORCE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(40);
 
   private Members() {}
 
@@ -33,6 +41,8 @@ final class Members {
       String own =
           await(client, node, "waits at the door", member -> isRole(member, WAITING), () -> {})
               .getIncarnation();
+      long began = System.nanoTime();
+      BooleanSupplier isOverdue = () -> System.nanoTime() - began > FORCE_AFTER_NANOS;
       Predicate<MemberStatus> isIt = member -> member.getIncarnation().equals(own);
       var _ =
           await(
@@ -40,19 +50,19 @@ final class Members {
               node,
               "is a learner",
               isIt.and(member -> isRole(member, LEARNER) || isRole(member, VOTER)),
-              () -> client.cluster().add(node.name()));
+              () -> client.cluster().add(node.name(), isOverdue.getAsBoolean()));
       var _ =
           await(
               client,
               node,
               "is a voter",
               isIt.and(member -> isRole(member, VOTER)),
-              () -> client.cluster().promote(node.name()));
+              () -> client.cluster().promote(node.name(), isOverdue.getAsBoolean()));
     }
   }
 
-  /** Takes a member out for good. */
-  static void remove(Scene scene, Node node) throws InterruptedException {
+  /** Takes a member out for good; false if that was rejected until the time limit. */
+  static boolean remove(Scene scene, Node node) throws InterruptedException {
     try (TrivetClient client = others(scene, node)) {
       long end = System.nanoTime() + LIMIT_MILLIS * 1_000_000;
       while (find(client, node, member -> isRole(member, VOTER)).isPresent()
@@ -60,6 +70,7 @@ final class Members {
         attempt(() -> client.cluster().remove(node.name()));
         Thread.sleep(ASK_MILLIS);
       }
+      return find(client, node, member -> isRole(member, VOTER)).isEmpty();
     }
   }
 
