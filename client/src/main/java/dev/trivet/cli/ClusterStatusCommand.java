@@ -37,8 +37,9 @@ final class ClusterStatusCommand implements Callable<Integer> {
   @Option(
       names = "--wait-whole",
       paramLabel = "SECONDS",
+      converter = Seconds.Whole.class,
       description = "Wait at most so long for the cluster to be whole.")
-  private int waitSeconds;
+  private long waitSeconds;
 
   @Override
   public Integer call() throws InterruptedException {

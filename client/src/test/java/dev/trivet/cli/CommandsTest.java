@@ -180,7 +180,7 @@ final class CommandsTest {
         .contains("/dev/fuse")
         .contains("fsync of 4 KiB takes ")
         .contains("fail  node " + node.endpoint())
-        .contains("next: see docs/status.md");
+        .contains("next: see docs/reference/limits.md");
     assertThat(use.errors().getFirst()).contains("1 of 4 checks failed");
   }
 

@@ -798,7 +798,7 @@ public enum ErrorCode {
       501,
       Errno.ENOSYS,
       1,
-      "see docs/status.md"),
+      "see docs/reference/limits.md"),
   DATA_CORRUPT(
       Status.Code.DATA_LOSS,
       "stored bytes do not have their checksum",
