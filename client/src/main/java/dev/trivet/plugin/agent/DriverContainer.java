@@ -74,9 +74,13 @@ record DriverContainer(String image, String endpoints, Access access) {
     return "\"%s\":\"%08x\"".formatted(LABEL, sum.getValue());
   }
 
+  /**
+   * The host's PID namespace lets a mount tell a killed caller from one that only got a signal.
+   * Without it, any signal would fail a call that waits for the cluster.
+   */
   private String settings() {
     return """
-        "Image":%s,"Cmd":[%s],"Env":[%s],"StopTimeout":%d,"HostConfig":{"NetworkMode":"host","CapAdd":["SYS_ADMIN"],\
+        "Image":%s,"Cmd":[%s],"Env":[%s],"StopTimeout":%d,"HostConfig":{"NetworkMode":"host","PidMode":"host","CapAdd":["SYS_ADMIN"],\
         "SecurityOpt":["apparmor=unconfined"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
         "Binds":["%s:%s","%s:%s:rshared"]}"""

@@ -23,6 +23,7 @@ final class DriverContainerTest {
 
     assertThat(request.getFieldsOrThrow("Image").getStringValue()).isEqualTo("a\"b\\c:1");
     Struct host = request.getFieldsOrThrow("HostConfig").getStructValue();
+    assertThat(host.getFieldsOrThrow("PidMode").getStringValue()).isEqualTo("host");
     assertThat(host.getFieldsOrThrow("CapAdd").getListValue().getValuesList())
         .extracting(Value::getStringValue)
         .containsExactly("SYS_ADMIN");

@@ -42,6 +42,8 @@ public final class ObjectCommands {
   private ObjectCommands() {}
 
   /**
+   * Creates an empty bucket.
+   *
    * @param owner empty for none
    */
   public static Outcome createBucket(EntryContext context, CreateBucket command, String owner) {
