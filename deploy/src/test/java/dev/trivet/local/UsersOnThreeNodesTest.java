@@ -80,6 +80,8 @@ final class UsersOnThreeNodesTest {
                         .setRangeEnd(text("a0")))
                 .build());
     addUser("alice", "a", "keys");
+    // Created before authentication is on, so it has no owner and every user may write to it.
+    root.blobs().ensureBucket("users");
     enable();
   }
 
