@@ -1,0 +1,155 @@
+# shellcheck shell=bash
+# Functions for tests that run Trivet on a swarm-lab. Set LAB_DIR, LAB_NAME and LAB_NET, source this file, and call start_lab.
+#   KEEP_LAB=1     keep the servers' disks when the test ends
+#   KEEP_IMAGE=1   do not build the image if server 1 has it
+# A test may set `cleanup` to a command that runs before the lab goes down.
+
+here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
+home=$(cd "$here/../.." && pwd)
+work=$(mktemp -d /tmp/trivet-swarm-run.XXXXXX)
+image=trivet:0.1
+manager=1 # a server that is up
+cleanup=:
+export LAB_DIR=${LAB_DIR:-/var/tmp/trivet-swarm} LAB_NAME=${LAB_NAME:-trs} LAB_NET=${LAB_NET:-10.77.0} LAB_NODES=${LAB_NODES:-3}
+export LAB_HEARTBEAT=${LAB_HEARTBEAT:-2s}
+# No command may reach this machine's own Docker daemon, or read its Trivet settings.
+export DOCKER_HOST=unix://$LAB_DIR/n1/run/docker.sock XDG_CONFIG_HOME=$work/config TRIVET_CONFIG=/dev/null
+export TRIVET_ENDPOINTS=$LAB_NET.1:2379,$LAB_NET.2:2379,$LAB_NET.3:2379
+
+say() { printf '%(%H:%M:%S)T swarm: %s\n' -1 "$*"; }
+skip() { printf 'swarm: SKIPPED: %s\n' "$*"; rm -rf "$work"; exit 0; }
+fail() { printf 'swarm: FAILED: %s\n' "$*"; exit 1; }
+now_ms() { date +%s%3N; }
+lab() { "$here/swarm-lab" "$@"; }
+on() { timeout "${ON_TIMEOUT:-90}" "$here/swarm-lab" docker "$@"; } # on SERVER DOCKER_ARGUMENT...
+trivet() { timeout 60 "$home/trivet" "$@"; }
+
+# within SECONDS WHAT COMMAND...: repeats COMMAND until it succeeds, and prints how long that took.
+within() {
+  local limit=$1 what=$2 start
+  shift 2
+  start=$(now_ms)
+  until "$@" >"$work/last.$BASHPID" 2>&1; do
+    (($(now_ms) < start + limit * 1000)) || { tail -n 5 "$work/last.$BASHPID"; fail "$what: not within $limit s"; }
+    sleep 0.3
+  done
+  say "$what: after $(($(now_ms) - start)) ms"
+}
+
+# require_programs PROGRAM...: skips the test unless this machine can run a lab and has these programs too.
+require_programs() {
+  local program
+  ((EUID == 0)) || skip "namespaces need root"
+  [[ -c /dev/fuse ]] || skip "there is no /dev/fuse"
+  for program in docker dockerd ip iptables mmdebstrap curl openssl nsenter unshare "$@"; do
+    command -v "$program" >/dev/null || skip "$program is not installed; .ci/run lists the packages"
+  done
+  unshare --net --mount --pid --fork true 2>/dev/null || skip "this machine allows no new namespaces"
+}
+
+stop_lab() {
+  local code=$? service
+  trap - EXIT
+  if ((code != 0)); then
+    timeout 20 "$here/swarm-lab" status || true
+    for service in $(ON_TIMEOUT=10 on "$manager" service ls --format '{{.Name}}' 2>/dev/null); do
+      ON_TIMEOUT=10 on "$manager" service ps --no-trunc "$service" 2>/dev/null | head -n 5 || true
+      ON_TIMEOUT=10 on "$manager" service logs --tail 15 "$service" 2>&1 || true
+    done
+  fi
+  $cleanup || true
+  timeout 120 "$here/swarm-lab" down ${KEEP_LAB:+--keep} || say "the lab is still up; run $here/swarm-lab down"
+  rm -rf "$work"
+  exit "$code"
+}
+
+# start_lab [--bare]: starts the servers as the managers of one swarm, or with --bare as daemons without a swarm.
+# shellcheck disable=SC2120
+start_lab() {
+  require_programs
+  trap stop_lab EXIT
+  say "starting $LAB_NODES servers"
+  timeout 200 "$here/swarm-lab" up "$@" >"$work/up" 2>&1 || { tail -n 5 "$work/up"; fail "the lab did not start"; }
+}
+
+# image_id NAME: swarm tries to pull a service's image at every start, unless it is named by its id.
+image_id() { on "$manager" image inspect -f '{{.Id}}' "$1"; }
+
+build_image() { # on server 1
+  if [[ -n ${KEEP_IMAGE:-} ]] && image_id "$image" >/dev/null 2>&1; then return; fi
+  say "building the image"
+  timeout 600 "$home/deploy/image/build" "$image"
+}
+
+secret() { on "$manager" secret create "$1" - >/dev/null; } # secret NAME <CONTENT
+
+# Keys go through the JSON gateway, because the start of a JVM would hide the times that tests measure.
+token=
+post() { # post SERVER PATH JSON
+  curl -sf -m 3 --cacert "$TRIVET_CACERT" ${token:+-H "Authorization: $token"} "https://$LAB_NET.$1:2379/v3/$2" -d "$3"
+}
+log_in() { # log_in SERVER: sets the token for post
+  token=$(token='' post "$1" auth/authenticate "{\"name\":\"root\",\"password\":\"$TRIVET_PASSWORD\"}" | sed -n 's/.*"token":"\([^"]*\)".*/\1/p')
+  [[ -n $token ]]
+}
+put_key() { # put_key SERVER KEY VALUE
+  post "$1" kv/put "{\"key\":\"$(printf %s "$2" | base64)\",\"value\":\"$(printf %s "$3" | base64)\"}" >/dev/null
+}
+key_is() { # key_is SERVER KEY VALUE
+  post "$1" kv/range "{\"key\":\"$(printf %s "$2" | base64)\"}" | grep -qF "\"$(printf %s "$3" | base64)\""
+}
+
+is_healthy() { # every node of TRIVET_ENDPOINTS is ready, and none lacks data
+  local endpoint
+  for endpoint in ${TRIVET_ENDPOINTS//,/ }; do
+    curl -sf -m 3 --cacert "$TRIVET_CACERT" -o /dev/null "https://$endpoint/readyz" || return 1
+  done
+  trivet cluster status --wait-healthy 10
+}
+server_of() { # server_of SERVICE: the number of a server on which it runs
+  on "$manager" service ps -f desired-state=running --format '{{.Node}} {{.CurrentState}}' "$1" | sed -n 's/^n\([0-9]\) Running.*/\1/p' | head -n 1
+}
+runs() { [[ -n $(server_of "$1") ]]; }
+runs_elsewhere() { local at; at=$(server_of "$1"); [[ -n $at && $at != "$2" ]]; } # runs_elsewhere SERVICE SERVER
+container_of() { on "$1" ps -q --no-trunc -f "label=com.docker.swarm.service.name=$2"; } # container_of SERVER SERVICE
+all_nodes_run() { local i; for i in 1 2 3; do runs "trivet_node-$i" || return 1; done; }
+driver_is_announced() { # driver_is_announced SERVER...
+  local i
+  for i in "$@"; do on "$i" info -f '{{.Plugins.Volume}}' | grep -qw trivet || return 1; done
+}
+
+make_certificates() {
+  openssl req -x509 -newkey rsa:2048 -nodes -days 200 -subj "/CN=trivet CA" -keyout "$work/ca.key" -out "$work/ca.pem"
+  openssl req -newkey rsa:2048 -nodes -subj /CN=trivet-node -keyout "$work/node.key" -out "$work/node.csr"
+  echo "subjectAltName=IP:$LAB_NET.1,IP:$LAB_NET.2,IP:$LAB_NET.3" >"$work/names"
+  openssl x509 -req -in "$work/node.csr" -CA "$work/ca.pem" -CAkey "$work/ca.key" -CAcreateserial -days 100 -extfile "$work/names" -out "$work/node.pem"
+}
+
+# deploy_by_hand DIRECTORY IMAGE: deploys the stack files of DIRECTORY with TLS and users, without the installer.
+deploy_by_hand() {
+  local files=$1 i
+  timeout 300 "$here/swarm-lab" share-image "$2" >/dev/null
+  TRIVET_STACK_IMAGE=$(image_id "$2")
+  export TRIVET_STACK_IMAGE TRIVET_STACK_HOST_1=$LAB_NET.1 TRIVET_STACK_HOST_2=$LAB_NET.2 TRIVET_STACK_HOST_3=$LAB_NET.3
+  export TRIVET_CACERT=$work/ca.pem TRIVET_USER=root TRIVET_PASSWORD=root-password
+  for i in 1 2 3; do on 1 node update --label-add "trivet=$i" "n$i" >/dev/null; done
+  make_certificates 2>"$work/openssl" || { cat "$work/openssl"; fail "openssl made no certificates"; }
+  head -c 32 /dev/urandom | base64 | secret trivet-secret-1
+  secret trivet-ca-1 <"$work/ca.pem"
+  secret trivet-cert-1 <"$work/node.pem"
+  secret trivet-key-1 <"$work/node.key"
+  printf volumes-password | secret trivet-volumes-1
+  on 1 stack deploy --resolve-image never -c "$files/stack.yml" -c "$files/stack-tls.yml" trivet
+  within 240 "the cluster is healthy" is_healthy
+  token=
+  post 1 auth/user/add '{"name":"root","password":"root-password"}' >/dev/null &&
+    post 1 auth/user/add '{"name":"volumes","password":"volumes-password"}' >/dev/null &&
+    post 1 auth/user/grant '{"user":"root","role":"root"}' >/dev/null &&
+    post 1 auth/enable '{}' >/dev/null && log_in 1 || fail "authentication was not enabled"
+  on 1 stack deploy --resolve-image never -c "$files/driver-stack.yml" -c "$files/driver-access.yml" trivet-driver
+  within 90 "Docker finds all nodes healthy" all_nodes_run
+  within 240 "the driver is announced on all servers" driver_is_announced 1 2 3
+}
+
+# Deploys $image with TLS, users and the driver, and exports TRIVET_CACERT, TRIVET_USER and TRIVET_PASSWORD.
+install_trivet() { deploy_by_hand "$home/deploy" "$image"; }
