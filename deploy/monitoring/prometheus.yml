@@ -11,4 +11,4 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: trivet
     file_sd_configs: [{files: [targets.yml]}]
-    # For nodes with TLS, see docs/how-to/monitor.md.
+    # For nodes with TLS, deploy with stack-tls.yml.

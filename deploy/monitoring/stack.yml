@@ -22,6 +22,7 @@ services:
       - --storage.tsdb.retention.time=15d
       - --storage.tsdb.retention.size=1GB
     environment:
+      NODE_SCHEME: http
       HOST_1: ${TRIVET_STACK_HOST_1:?}
       HOST_2: ${TRIVET_STACK_HOST_2:?}
       HOST_3: ${TRIVET_STACK_HOST_3:?}

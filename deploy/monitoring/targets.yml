@@ -1,5 +1,5 @@
 # What Prometheus scrapes. Swarm fills in the hosts from the environment in stack.yml.
-- labels: {job: trivet}
+- labels: {job: trivet, __scheme__: '{{env "NODE_SCHEME"}}'}
   targets:
     - '{{env "HOST_1"}}:2379'
     - '{{env "HOST_2"}}:2379'

@@ -50,7 +50,8 @@ final class Prometheus implements AutoCloseable {
   }
 
   private static String withTargets(String template, List<String> nodes, String driver) {
-    String text = template.replace(host(1) + ":2382", driver);
+    String text =
+        template.replace("{{env \"NODE_SCHEME\"}}", "http").replace(host(1) + ":2382", driver);
     for (int i = 1; i <= nodes.size(); i++) {
       text = text.replace(host(i) + ":2379", nodes.get(i - 1));
     }
