@@ -8,12 +8,10 @@ services:
   agent:
     image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
     command: [volume-agent, "${TRIVET_ENDPOINTS:?}"]
-    environment:
-      JDK_JAVA_OPTIONS: "-Xmx24m"
     volumes: ["/var/run/docker.sock:/var/run/docker.sock"]
     deploy:
       mode: global
       restart_policy: {condition: any, delay: 2s}
       update_config: {parallelism: 1, order: stop-first, failure_action: pause, monitor: 15s}
       resources:
-        limits: {memory: 128M}
+        limits: {memory: 96M}

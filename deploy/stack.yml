@@ -36,12 +36,12 @@ x-deploy: &deploy
   update_config: {parallelism: 1, order: stop-first, failure_action: pause, monitor: 30s}
   rollback_config: {order: stop-first}
   resources:
-    limits: {memory: 1G}
+    # The image derives the JVM's sizes from this limit, which must be at least 512M: docs/reference/sizing.md
+    limits:
+      memory: ${TRIVET_STACK_NODE_MEMORY:-640M}
     reservations: {memory: 512M}
 
 x-environment: &environment
-  # Keep the memory limit above at twice the heap plus the direct memory.
-  JDK_JAVA_OPTIONS: "-Xmx256m -XX:MaxDirectMemorySize=192m"
   # Set here because node.options, being a config, cannot change. Remove it to deploy an image that has no S3.
   TRIVET_SERVE_S3: "0.0.0.0:9000"
   TRIVET_INITIAL: "n1=${TRIVET_STACK_HOST_1:?}:2380/${TRIVET_STACK_HOST_1:?}:2381/${TRIVET_STACK_HOST_1:?}:2379,n2=${TRIVET_STACK_HOST_2:?}:2380/${TRIVET_STACK_HOST_2:?}:2381/${TRIVET_STACK_HOST_2:?}:2379,n3=${TRIVET_STACK_HOST_3:?}:2380/${TRIVET_STACK_HOST_3:?}:2381/${TRIVET_STACK_HOST_3:?}:2379"

@@ -2,6 +2,7 @@ package dev.trivet.local;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the image's entry point outside a container, in the image's directory layout. */
 final class ImageEntrypointIT {
@@ -48,9 +51,62 @@ final class ImageEntrypointIT {
     assertThat(run("-Xmx24m", "volume-agent")).contains("usage: VolumeAgent");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "memory.max, 640, serve, 256, 192",
+    "memory/memory.limit_in_bytes, 2560, serve, 1024, 768",
+    "memory.max, 384, volume-plugin, 160, 96"
+  })
+  void theSizesFollowTheMemoryLimit(
+      String file, long limitMib, String command, long heapMib, long directMib) throws Exception {
+    assertThat(runLimited(file, "" + (limitMib << 20), "", command))
+        .contains("-XX:MaxHeapSize=" + (heapMib << 20) + " ")
+        .contains("-XX:MaxDirectMemorySize=" + (directMib << 20) + " ")
+        .doesNotContain("may be killed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"memory.max, max", "memory/memory.limit_in_bytes, 9223372036854771712"})
+  void withoutALimitTheDefaultsApply(String file, String content) throws Exception {
+    assertThat(runLimited(file, content, "", "serve")).contains("-XX:MaxHeapSize=" + (256 << 20));
+  }
+
+  @Test
+  void anExplicitSizeWinsOverTheLimit() throws Exception {
+    assertThat(runLimited("memory.max", "" + (1 << 30), "-Xmx300m", "serve"))
+        .contains("-XX:MaxHeapSize=" + (300 << 20));
+  }
+
+  @Test
+  void aLimitThatIsTooLowGetsAWarningAndTheMinimumSizes() throws Exception {
+    assertThat(runLimited("memory.max", "" + (100 << 20), "", "serve"))
+        .contains("limit is 100 MiB, but serve needs 512 MiB", "-XX:MaxHeapSize=" + (192 << 20));
+  }
+
+  /** Prints the JVM's flags, in a mount namespace whose cgroup directory has only one file. */
+  private String runLimited(String file, String content, String javaOptions, String command)
+      throws IOException, InterruptedException {
+    assumeTrue(
+        new ProcessBuilder("unshare", "-rm", "true").start().waitFor() == 0,
+        "needs mount namespaces");
+    Path cgroup = Files.createDirectories(home.resolve("cgroup/memory")).getParent();
+    Files.writeString(cgroup.resolve(file), content + "\n");
+    String script = "mount --bind \"$0\" /sys/fs/cgroup && exec \"$@\"";
+    return run(
+        List.of("unshare", "-rm", "sh", "-c", script, cgroup.toString()),
+        javaOptions + " -XX:+PrintCommandLineFlags --dry-run",
+        command);
+  }
+
   private String run(String javaOptions, String... arguments)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of(home.resolve("entrypoint").toString()));
+    return run(List.of(), javaOptions, arguments);
+  }
+
+  private String run(List<String> wrapper, String javaOptions, String... arguments)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(wrapper);
+    command.add(home.resolve("entrypoint").toString());
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("JDK_JAVA_OPTIONS", javaOptions);

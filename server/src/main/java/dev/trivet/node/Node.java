@@ -125,9 +125,9 @@ public final class Node implements AutoCloseable {
       throws IOException {
     Generations generations =
         Generations.open(folder, identity.clusterId(), identity.self(), onFatal);
+    StoreOptions storeOptions = StoreOptions.forHeap(Runtime.getRuntime().maxMemory());
     // Others have these rows: better no node than one that fails whoever asks for some of them.
-    Store store =
-        closer.add(Store.open(folder.resolve(DataParts.STORE), StoreOptions.DEFAULT, onFatal));
+    Store store = closer.add(Store.open(folder.resolve(DataParts.STORE), storeOptions, onFatal));
     DiskSpace disk = DiskSpace.of(folder, options.space().reserveBytes());
     LocalExtents localExtents =
         closer.add(LocalExtents.open(folder.resolve(DataParts.EXTENTS), disk));

@@ -19,6 +19,19 @@ public record StoreOptions(
   public static final StoreOptions DEFAULT =
       new StoreOptions(24L << 20, 64L << 20, 256, 8L << 20, 16L << 20);
 
+  /** The write buffers are charged to the block cache, so it must be larger than they are. */
+  private static final long MIN_BLOCK_CACHE_BYTES = 48L << 20;
+
+  /**
+   * The defaults, with a block cache of a quarter of the heap's size. The cache is off the heap.
+   */
+  public static StoreOptions forHeap(long heapBytes) {
+    return new StoreOptions(
+        DEFAULT.memtableBytes(),
+        Math.max(MIN_BLOCK_CACHE_BYTES, heapBytes / 4),
+        DEFAULT.maxOpenFiles());
+  }
+
   public StoreOptions(long memtableBytes, long blockCacheBytes, int maxOpenFiles) {
     this(memtableBytes, blockCacheBytes, maxOpenFiles, DEFAULT.rowCacheBytes());
   }
