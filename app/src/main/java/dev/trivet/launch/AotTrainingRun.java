@@ -7,6 +7,7 @@ import dev.trivet.node.Node;
 import dev.trivet.node.NodeOptions;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
+import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,8 +21,9 @@ import java.util.concurrent.Future;
  * runs it once with {@code -XX:AOTCacheOutput}, so that later JVMs start with linked classes and
  * method profiles.
  *
- * <p>Arguments: {@code DIR SECONDS [JAVA...]}, with an empty directory. Given a Java command line,
- * the clients run in their own JVM and get their own cache; otherwise they run in this one.
+ * <p>Arguments: {@code DIR SECONDS [JAVA...]}, where the nodes keep their data in DIR/n1 to n3 and
+ * delete it at the end. Given a Java command line, the clients run in their own JVM and get their
+ * own cache; otherwise they run in this one.
  */
 public final class AotTrainingRun {
   private final List<InitialMember> founders = new ArrayList<>();
@@ -79,6 +81,9 @@ public final class AotTrainingRun {
     } finally {
       for (Node node : nodes) {
         node.close();
+      }
+      for (InitialMember initialMember : founders) {
+        Folders.deleteTree(folder.resolve(initialMember.name()));
       }
     }
   }

@@ -89,7 +89,8 @@ final class ImageEntrypointIT {
     assumeTrue(
         new ProcessBuilder("unshare", "-rm", "true").start().waitFor() == 0,
         "needs mount namespaces");
-    Path cgroup = Files.createDirectories(home.resolve("cgroup/memory")).getParent();
+    Path cgroup = home.resolve("cgroup");
+    Files.createDirectories(cgroup.resolve("memory"));
     Files.writeString(cgroup.resolve(file), content + "\n");
     String script = "mount --bind \"$0\" /sys/fs/cgroup && exec \"$@\"";
     return run(
