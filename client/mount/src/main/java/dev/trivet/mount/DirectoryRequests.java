@@ -11,7 +11,10 @@ import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.resume.OpenDirectory;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,6 +33,27 @@ final class DirectoryRequests {
 
   /** Bounded by the system's limit of open files. */
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
+
+  /** No request may be running. */
+  List<OpenDirectory> save() {
+    List<OpenDirectory> saved = new ArrayList<>();
+    streams.forEach((handle, stream) -> saved.add(stream.save().setHandle(handle).build()));
+    return saved;
+  }
+
+  /**
+   * Takes over the directories of the previous process.
+   *
+   * @param base higher than all of its handles
+   */
+  void restore(List<OpenDirectory> saved, long base) {
+    handles.set(base);
+    for (OpenDirectory each : saved) {
+      DirectoryStream stream = new DirectoryStream(retainedBytes);
+      stream.restore(each);
+      streams.put(each.getHandle(), stream);
+    }
+  }
 
   void open(Request request) {
     long handle = handles.incrementAndGet();
@@ -60,13 +84,17 @@ final class DirectoryRequests {
   /** {@code fuse_read_in}: as many names as fit, from a position on. */
   void read(FileSystem files, Request request, boolean withEntries) {
     ByteBuffer body = request.body();
-    DirectoryStream stream = streams.get(body.getLong(0));
-    if (stream == null) {
-      throw new ErrnoException(Errno.EBADF);
-    }
     long position = body.getLong(8);
     if (position < 0) {
       throw new ErrnoException(Errno.EINVAL);
+    }
+    DirectoryStream stream =
+        position == 0
+            ? streams.computeIfAbsent(body.getLong(0), _ -> new DirectoryStream(retainedBytes))
+            : streams.get(body.getLong(0));
+    if (stream == null) {
+      // The listing began in a process that has died. Counting again might skip names.
+      throw new ErrnoException(Errno.ESTALE);
     }
     ByteBuffer reply = request.reply();
     reply.limit(Math.min(body.getInt(16), reply.capacity()));
@@ -75,6 +103,7 @@ final class DirectoryRequests {
         if (position == 0) {
           stream.rewind();
         }
+        stream.lastRead = Math.max(0, position - FIRST_NAME);
         while (put(files, reply, request.node(), stream, position, withEntries)) {
           position++;
         }

@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.proto.resume.OpenDirectory;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -46,17 +47,43 @@ final class DirectoryStream {
   /** The pages from this number on have their names. */
   private long retainedFrom;
 
+  /** The number at which the last read began. The kernel continues at or after it. */
+  long lastRead;
+
   /**
    * @param retainedBytes the memory used by all streams of the mount
    */
   DirectoryStream(AtomicLong retainedBytes) {
-
     this.retainedBytes = retainedBytes;
   }
 
   /** Forgets all positions and frees their memory. */
   void rewind() {
     dropFrom(0);
+  }
+
+  /** The names that a program may yet be given again, for the process that resumes the mount. */
+  OpenDirectory.Builder save() {
+    OpenDirectory.Builder saved = OpenDirectory.newBuilder();
+    long first = Math.max(retainedFrom, Objects.requireNonNullElse(pages.floorKey(lastRead), 0L));
+    for (Page page : pages.tailMap(first, true).values()) {
+      for (DirectoryName each : Objects.requireNonNull(page.names)) {
+        saved.addNamesBuilder().setName(each.name()).setInode(each.inode()).setMode(each.mode());
+      }
+    }
+    return saved.setFirst(first);
+  }
+
+  /** Called before the first read. */
+  void restore(OpenDirectory saved) {
+    retainedFrom = saved.getFirst();
+    lastRead = saved.getFirst();
+    var _ =
+        add(
+            saved.getFirst(),
+            saved.getNamesList().stream()
+                .map(each -> new DirectoryName(each.getName(), each.getInode(), each.getMode()))
+                .toList());
   }
 
   /**
@@ -68,6 +95,8 @@ final class DirectoryStream {
     while (true) {
       Map.Entry<Long, Page> floor = pages.floorEntry(number);
       if (floor == null) {
+        // A restored stream has later pages, whose numbers may no longer fit.
+        rewind();
         if (!add(0, source.apply(ByteString.EMPTY))) {
           return null;
         }

@@ -68,9 +68,24 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
   }
 
   @Override
-  public Handover drain() {
+  public boolean isCommitted() {
+    return files.isCommitted();
+  }
+
+  @Override
+  public void commitAll() {
     replaced.forgetAll();
     files.syncAccepted();
+  }
+
+  @Override
+  public List<Long> lostWrites() {
+    return files.lostWrites();
+  }
+
+  @Override
+  public Handover drain() {
+    commitAll();
     return files.handOver();
   }
 

@@ -34,8 +34,16 @@ final class FileRequests {
   /** Null unless the volume is shared. */
   private final @Nullable SharedMount sharing;
 
+  /** Set before the first request. */
+  private boolean distrustsPages;
+
   FileRequests(@Nullable SharedMount sharing) {
     this.sharing = sharing;
+  }
+
+  /** Makes every open drop the file's cached pages. */
+  void distrustPages() {
+    distrustsPages = true;
   }
 
   /** {@code fuse_open_in}. */
@@ -48,7 +56,7 @@ final class FileRequests {
   /** Appends the {@code fuse_open_out} of a file that has been opened. */
   void putOpened(ByteBuffer reply, long inode, OpenFlags flags, boolean mayKeepCache) {
     long handle = flags.writes() ? WRITABLE : 0;
-    int options = mayKeepCache ? Answers.FOPEN_KEEP_CACHE : 0;
+    int options = mayKeepCache && !distrustsPages ? Answers.FOPEN_KEEP_CACHE : 0;
     if (sharing != null) {
       handle |= sharing.pages().nextHandle() << NUMBER_SHIFT;
       options = sharing.pages().mayKeep(inode) ? options : 0;

@@ -7,9 +7,13 @@ import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.mount.shared.SharedMount;
+import dev.trivet.proto.resume.LockRequest;
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
 import java.nio.ByteBuffer;
-import java.util.concurrent.Semaphore;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -26,7 +30,12 @@ final class LockRequests {
   private final VolumeSession session;
   private final SharedMount mount;
   private final KernelChannel kernel;
-  private final Semaphore waiters = new Semaphore(MAX_WAITERS);
+
+  /** The requests that have their own thread, by number. Guarded by this object's monitor. */
+  private final Map<Long, LockRequest> waiters = new HashMap<>();
+
+  /** Set once another process is to respond to the waiters. */
+  private boolean isSaved;
 
   LockRequests(VolumeSession session, SharedMount mount, KernelChannel kernel) {
     this.session = session;
@@ -60,21 +69,44 @@ final class LockRequests {
     if (mount.isAlone() && mount.pages().isCurrent() && mount.locks().tryLock(inode, wanted)) {
       return;
     }
-    if (!waiters.tryAcquire()) {
-      throw new ErrnoException(Errno.ENOLCK);
-    }
-    long unique = request.unique();
-    if (request.defer()) {
-      Thread.ofVirtual().name("file-lock").start(() -> respond(unique, inode, wanted, waits));
-    } else {
-      waiters.release();
+    LockRequest.Builder waiter = LockRequest.newBuilder().setUnique(request.unique());
+    synchronized (this) {
+      if (waiters.size() == MAX_WAITERS) {
+        throw new ErrnoException(Errno.ENOLCK);
+      }
+      if (request.defer()) {
+        start(waiter.setLock(wanted.save(inode)).setWaits(waits).build());
+      }
     }
   }
 
-  private void respond(long unique, long inode, HeldLock wanted, boolean waits) {
+  /** Takes on a request that was deferred, here or by the previous process. */
+  synchronized void start(LockRequest waiter) {
+    waiters.put(waiter.getUnique(), waiter);
+    Thread.ofVirtual().name("file-lock").start(() -> respond(waiter));
+  }
+
+  synchronized boolean hasWaiters() {
+    return !waiters.isEmpty();
+  }
+
+  /** Returns the requests without a response, which get none from this process any more. */
+  synchronized List<LockRequest> save() {
+    isSaved = true;
+    return List.copyOf(waiters.values());
+  }
+
+  private void respond(LockRequest waiter) {
+    long unique = waiter.getUnique();
+    SavedLock lock = waiter.getLock();
     int errno = Errno.EIO;
     try {
-      errno = take(inode, wanted, waits, () -> kernel.isInterrupted(unique));
+      errno =
+          take(
+              lock.getInode(),
+              HeldLock.of(lock),
+              waiter.getWaits(),
+              () -> kernel.isInterrupted(unique));
     } catch (ErrnoException e) {
       errno = e.errno();
     } catch (TrivetException e) {
@@ -82,8 +114,12 @@ final class LockRequests {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      waiters.release();
-      kernel.respond(unique, errno);
+      synchronized (this) {
+        waiters.remove(unique);
+        if (!isSaved) {
+          kernel.respond(unique, errno);
+        }
+      }
     }
   }
 

@@ -35,6 +35,7 @@ final class MountRecord {
   void write() {
     try {
       Files.createDirectories(FOLDER);
+      Files.deleteIfExists(endRequest());
       Files.writeString(file, OWN_PROCESS);
     } catch (IOException e) {
       LOG.warn(
@@ -49,11 +50,26 @@ final class MountRecord {
   void remove() {
     try {
       if (Files.exists(file) && Files.readString(file).equals(OWN_PROCESS)) {
+        Files.deleteIfExists(endRequest());
         Files.delete(file);
       }
     } catch (IOException e) {
       LOG.warn(getMarker("MountRecord.cannot-be-removed"), "{} cannot be removed", file, e);
     }
+  }
+
+  /** Asks the serving process to end the mount, although a copy of it is still mounted. */
+  void requestEnd() throws IOException {
+    Files.write(endRequest(), new byte[0]);
+  }
+
+  boolean isEndRequested() {
+    return Files.exists(endRequest());
+  }
+
+  /** An encoded path never begins with this letter, so the name is no other mount's. */
+  private Path endRequest() {
+    return file.resolveSibling("e" + file.getFileName());
   }
 
   /** Whether the process that is named still serves the mount. */

@@ -267,6 +267,17 @@ final class OpenFiles {
     }
   }
 
+  /** Whether the cluster has every accepted change, and no fsync has to fail. */
+  boolean isCommitted() {
+    synchronized (cache) {
+      return unclean.isEmpty() && changes.uncommittedEntries() == 0 && lostWrites.isEmpty();
+    }
+  }
+
+  List<Long> lostWrites() {
+    return lostWrites.elements();
+  }
+
   /** How many accepted bytes are not committed yet. */
   long uncommittedBytes() {
     synchronized (cache) {

@@ -31,11 +31,20 @@ final class SharingSession implements SharedSession {
 
   /** Joins the other mounts of a shared volume. Blocks. */
   static SharedMount join(VolumeSession session, MountState.Settings settings) {
+    return SharedMount.open(new SharingSession(session, settings), sharedSettings(settings));
+  }
+
+  /** As {@link SharedMount#resume}. */
+  static SharedMount resume(
+      VolumeSession session, MountState.Settings settings, SharedMount.Resumption previous) {
+    return SharedMount.resume(
+        new SharingSession(session, settings), sharedSettings(settings), previous);
+  }
+
+  private static SharedMount.Settings sharedSettings(MountState.Settings settings) {
     // A mount that is alone and has died holds up the next one until its session has expired.
     Duration joinLimit = SessionCalls.PATIENCE;
-    return SharedMount.open(
-        new SharingSession(session, settings),
-        new SharedMount.Settings(settings.cacheBytes(), joinLimit, settings.clock()));
+    return new SharedMount.Settings(settings.cacheBytes(), joinLimit, settings.clock());
   }
 
   @Override

@@ -16,7 +16,7 @@ public final class Unmount {
 
   /**
    * Unmounts, and waits until the process that served the mount has stored what was written and has
-   * given the volume free. Needs root.
+   * released the volume. Copies of the mount in other mount namespaces end too. Needs root.
    *
    * @throws dev.trivet.errors.TrivetException NO_ENTRY when no volume is mounted there;
    *     VOLUME_IN_USE while programs use it; OUTCOME_UNKNOWN when the serving process takes over a
@@ -36,6 +36,9 @@ public final class Unmount {
           "unmounting " + mountpoint + " failed: errno " + errno);
     }
     MountRecord record = MountRecord.of(mountpoint);
+    if (record.isServed()) {
+      record.requestEnd();
+    }
     long end = System.nanoTime() + LIMIT.toNanos();
     while (record.isServed()) {
       if (System.nanoTime() > end) {

@@ -12,7 +12,12 @@ import dev.trivet.mount.kernel.RequestHandler;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
+import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
+import dev.trivet.proto.resume.LockRequest;
+import dev.trivet.proto.resume.SuspendedMount;
+import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +36,7 @@ final class VolumeFileSystem implements RequestHandler {
 
   private final VolumeSession session;
   private final FileSystemSource source;
+  private final RequestObserver observer;
   private final NameRequests names;
   private final FileRequests bytes;
   private final AttributeRequests attributes = new AttributeRequests();
@@ -41,11 +47,19 @@ final class VolumeFileSystem implements RequestHandler {
   /** Null unless the volume is shared; set before the first request. */
   private @Nullable LockRequests locks;
 
+  /** Of the previous process; they are taken on once the kernel is connected. */
+  private List<LockRequest> inheritedLockRequests = List.of();
+
   /**
    * @param source of the same session
    */
   VolumeFileSystem(VolumeSession session, FileSystemSource source) {
+    this(session, source, RequestObserver.NONE);
+  }
+
+  VolumeFileSystem(VolumeSession session, FileSystemSource source, RequestObserver observer) {
     this.session = session;
+    this.observer = observer;
     this.source = source;
     this.bytes = new FileRequests(source instanceof SharedMount shared ? shared : null);
     this.names = new NameRequests(bytes);
@@ -54,9 +68,11 @@ final class VolumeFileSystem implements RequestHandler {
   @Override
   public void handle(Request request) {
     FileSystem files = source.enter();
+    observer.begin(request);
     try {
       respond(files, request);
     } finally {
+      observer.end(request);
       source.leave();
     }
   }
@@ -79,6 +95,7 @@ final class VolumeFileSystem implements RequestHandler {
     if (request.isDeferred()) {
       return;
     }
+    observer.responding(request, errno);
     // EIO says nothing of the volume that could be wrong.
     boolean needsSession =
         errno != Errno.EIO && !Opcode.isClose(request.opcode()) && !request.isAbandoned();
@@ -98,12 +115,17 @@ final class VolumeFileSystem implements RequestHandler {
   /** What the kernel hears could not be opened, it never closes. */
   private void undoOpening(FileSystem files, Request request) {
     switch (request.opcode()) {
-      case Opcode.OPEN -> files.close(request.node());
+      case Opcode.OPEN -> undoOpening(files, request.node());
       // The answer that was not sent begins with the inode, or with the handle.
-      case Opcode.CREATE, Opcode.TMPFILE -> files.close(request.reply().getLong(0));
-      case Opcode.OPENDIR -> directories.close(request.reply().getLong(0));
+      case Opcode.CREATE, Opcode.TMPFILE -> undoOpening(files, request.replyLong(0));
+      case Opcode.OPENDIR -> directories.close(request.replyLong(0));
       default -> {}
     }
+  }
+
+  private void undoOpening(FileSystem files, long inode) {
+    observer.openUndone(inode);
+    files.close(inode);
   }
 
   /** Puts the answer into the request's reply; false for what is not supported. */
@@ -172,14 +194,16 @@ final class VolumeFileSystem implements RequestHandler {
   @Override
   public void connected(KernelChannel kernel) {
     if (source instanceof SharedMount shared) {
-      shared.pages().connect(kernel);
+      shared.connect(kernel);
       locks = new LockRequests(session, shared, kernel);
+      inheritedLockRequests.forEach(locks::start);
     }
   }
 
   @Override
   public void negotiated(boolean hasSetxattrFlags) {
     xattrs.negotiated(hasSetxattrFlags);
+    observer.negotiated(hasSetxattrFlags);
   }
 
   @Override
@@ -214,6 +238,53 @@ final class VolumeFileSystem implements RequestHandler {
   /** As {@link FileSystem#syncAll}. */
   void syncAll() {
     run(FileSystem::syncAll);
+  }
+
+  /** As {@link FileSystemSource#isCommitted}. A waiter adds its lock before it stops waiting. */
+  boolean isCommitted() {
+    return (locks == null || !locks.hasWaiters()) && source.isCommitted();
+  }
+
+  /** As {@link FileSystemSource#commitAll}. */
+  void commitAll() {
+    source.commitAll();
+  }
+
+  /** As {@link dev.trivet.mount.shared.KernelPages#hold}. */
+  boolean holdNotifications(Duration limit) throws InterruptedException {
+    return !(source instanceof SharedMount shared) || shared.pages().hold(limit);
+  }
+
+  void releaseNotifications() {
+    if (source instanceof SharedMount shared) {
+      shared.pages().release();
+    }
+  }
+
+  /** Describes what is open, for the process that resumes the mount. No request may follow. */
+  SuspendedMount.Builder save() {
+    SuspendedMount.Builder saved =
+        SuspendedMount.newBuilder()
+            .addAllLostWrites(source.lostWrites())
+            .addAllDirectories(directories.save());
+    if (locks != null && source instanceof SharedMount shared) {
+      // In this order, a lock that is granted meanwhile is in both lists instead of neither.
+      saved.addAllLockRequests(locks.save()).addAllLocks(shared.locks().save());
+    }
+    return saved;
+  }
+
+  /**
+   * Continues from {@link #save}. Called before the kernel is connected.
+   *
+   * @param base higher than all earlier handles
+   */
+  void restore(SuspendedMount saved, long base, boolean distrustsPages) {
+    directories.restore(saved.getDirectoriesList(), base);
+    inheritedLockRequests = saved.getLockRequestsList();
+    if (distrustsPages) {
+      bytes.distrustPages();
+    }
   }
 
   private void run(Consumer<FileSystem> action) {

@@ -11,13 +11,13 @@ import dev.trivet.mount.kernel.FuseConnection;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.posix.FileSystemSource;
+import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +31,8 @@ public final class VolumeMount implements AutoCloseable {
   /** How long a mount outlives its last contact with the cluster. */
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(15);
 
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
   private final Path mountpoint;
   private final MountRecord record;
   private final VolumeSession session;
@@ -39,6 +41,7 @@ public final class VolumeMount implements AutoCloseable {
   private final FuseConnection connection;
   private final PeriodicWriteBack periodicWriteBack;
   private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile Runnable periodicTask = () -> {};
 
   private VolumeMount(
       Path mountpoint,
@@ -87,16 +90,21 @@ public final class VolumeMount implements AutoCloseable {
       String holder,
       WriteBudget budget,
       MountOptions options) {
-    return open(mountpoint, budget, options, () -> attach(client, volume, holder, TIME_TO_LIVE));
+    prepare(mountpoint);
+    VolumeSession session = attach(client, volume, holder);
+    return open(mountpoint, session, budget, options, RequestObserver.NONE);
   }
 
   static VolumeMount open(
       TrivetClient client, String volume, Path mountpoint, String holder, Duration timeToLive) {
+    prepare(mountpoint);
+    VolumeSession session = attach(client, volume, holder, timeToLive);
     return open(
-        mountpoint,
-        WriteBudget.ofHeap(),
-        MountOptions.DEFAULT,
-        () -> attach(client, volume, holder, timeToLive));
+        mountpoint, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, RequestObserver.NONE);
+  }
+
+  static VolumeSession attach(TrivetClient client, String volume, String holder) {
+    return attach(client, volume, holder, TIME_TO_LIVE);
   }
 
   private static VolumeSession attach(
@@ -121,21 +129,25 @@ public final class VolumeMount implements AutoCloseable {
         : new ExclusiveFiles(MountState.open(session, settings), session.isReadOnly());
   }
 
-  private static VolumeMount open(
+  /** Mounts the volume of a session, which is closed if this fails. */
+  static VolumeMount open(
       Path mountpoint,
+      VolumeSession session,
       WriteBudget budget,
       MountOptions options,
-      Supplier<VolumeSession> attachment) {
-    detachDead(mountpoint);
-    if (!Files.isDirectory(mountpoint)) {
-      throw ErrorCode.NOT_A_DIRECTORY.exception(mountpoint + " is not a directory");
-    }
-    VolumeSession session = attachment.get();
+      RequestObserver observer) {
     FileSystemSource files = null;
     boolean isServed = false;
     try {
       files = start(session, MountState.Settings.of(budget));
-      VolumeMount mount = serve(mountpoint, files, session, options);
+      VolumeFileSystem fileSystem = new VolumeFileSystem(session, files, observer);
+      FuseConnection connection =
+          FuseConnection.mount(
+              mountpoint.toRealPath(),
+              "trivet:" + session.volume(),
+              fileSystem,
+              new MountOptions(options.isReadOnly() || session.isReadOnly(), options.allowsSuid()));
+      VolumeMount mount = serve(mountpoint, session, files, fileSystem, connection);
       isServed = true;
       return mount;
     } catch (IOException e) {
@@ -151,40 +163,53 @@ public final class VolumeMount implements AutoCloseable {
     }
   }
 
-  private static VolumeMount serve(
-      Path mountpoint, FileSystemSource files, VolumeSession session, MountOptions options)
-      throws IOException {
-    VolumeFileSystem fileSystem = new VolumeFileSystem(session, files);
-    FuseConnection connection =
-        FuseConnection.mount(
-            mountpoint.toRealPath(),
-            "trivet:" + session.volume(),
-            fileSystem,
-            new MountOptions(options.isReadOnly() || session.isReadOnly(), options.allowsSuid()));
-    boolean isWhole = false;
+  /** Starts the background work of a mount whose connection is being served. */
+  static VolumeMount serve(
+      Path mountpoint,
+      VolumeSession session,
+      FileSystemSource files,
+      VolumeFileSystem fileSystem,
+      FuseConnection connection) {
+    boolean isStarted = false;
     try {
       VolumeMount mount = new VolumeMount(mountpoint, session, files, fileSystem, connection);
       mount.record.write();
       // First, as it ends the rest.
       Thread.ofPlatform().name("volume-mount-end").start(mount::finish);
       mount.periodicWriteBack.start();
-      isWhole = true;
+      isStarted = true;
       return mount;
     } finally {
-      if (!isWhole) {
+      if (!isStarted) {
         connection.close();
       }
     }
   }
 
-  /** What a killed process left there would be in the way until somebody unmounts it. */
-  private static void detachDead(Path mountpoint) {
+  /** Detaches what a killed process has left at the mount point. */
+  private static void prepare(Path mountpoint) {
     try {
       Mounts.detachDead(mountpoint);
     } catch (IOException e) {
       throw ErrorCode.NOT_PERMITTED.exception(
           "cannot mount at " + mountpoint + ": " + e.getMessage(), e);
     }
+    if (!Files.isDirectory(mountpoint)) {
+      throw ErrorCode.NOT_A_DIRECTORY.exception(mountpoint + " is not a directory");
+    }
+  }
+
+  VolumeFileSystem fileSystem() {
+    return fileSystem;
+  }
+
+  FuseConnection connection() {
+    return connection;
+  }
+
+  /** Runs a short task several times a second until the mount ends. */
+  void whileMounted(Runnable task) {
+    periodicTask = task;
   }
 
   public Path mountpoint() {
@@ -245,6 +270,17 @@ public final class VolumeMount implements AutoCloseable {
     writeBack();
     // Nobody's use of it is waited for. What was written since is stored when it has ended.
     connection.close();
+    awaitFinished();
+  }
+
+  /** Stops serving, but neither unmounts nor releases the volume. Everything must be committed. */
+  void leave() {
+    session.leave();
+    connection.leave();
+    awaitFinished();
+  }
+
+  private void awaitFinished() {
     try {
       ended.await();
     } catch (InterruptedException e) {
@@ -254,7 +290,13 @@ public final class VolumeMount implements AutoCloseable {
 
   private void finish() {
     try {
-      connection.awaitUnmounted();
+      while (!connection.awaitUnmounted(CHECK_INTERVAL)) {
+        periodicTask.run();
+        if (record.isEndRequested()) {
+          session.beginClosing();
+          connection.close();
+        }
+      }
       periodicWriteBack.close();
       // The kernel does not wait for the closes that it sent, so they may not all have come.
       writeBack();

@@ -41,6 +41,7 @@ final class VolumeSession implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(VolumeSession.class);
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(200);
+  private static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
 
   private final Channel channel;
   private final SessionRecord record;
@@ -116,16 +117,9 @@ final class VolumeSession implements AutoCloseable {
         if (mayBeOpen) {
           // An earlier attempt may have opened it; then its time counts from there.
           sent = nanoTime.getAsLong();
-          response = renew(channel, response.getSession(), limit);
+          response = renew(channel, response.getSession().getSessionId(), limit);
         }
-        SessionRecord record = response.getSession();
-        Duration granted = Duration.ofMillis(record.getTtlMillis());
-        SessionClock clock = new SessionClock(nanoTime, granted, MARGIN, sent);
-        VolumeSession session = new VolumeSession(channel, record, clock, nanoTime);
-        session.featureLevel = response.getFeatureLevel();
-        session.data.renewed(response.getLogIndex());
-        session.renewer.start();
-        return session;
+        return start(channel, response, sent, nanoTime);
       } catch (StatusRuntimeException e) {
         TrivetException error = StatusMapper.of(e, true);
         mayBeOpen = true;
@@ -144,6 +138,43 @@ final class VolumeSession implements AutoCloseable {
         pause(error);
       }
     }
+  }
+
+  /**
+   * Continues the session of another process. Waits through an outage of any length.
+   *
+   * @param lastMutation at least the number of that process's last mutation
+   * @throws TrivetException SESSION_EXPIRED if the session has ended
+   */
+  static VolumeSession resume(
+      Channel channel, long sessionId, long lastMutation, LongSupplier nanoTime) {
+    while (true) {
+      long sent = nanoTime.getAsLong();
+      try {
+        VolumeSession session =
+            start(channel, renew(channel, sessionId, RESUME_ATTEMPT), sent, nanoTime);
+        session.mutations.set(lastMutation);
+        return session;
+      } catch (StatusRuntimeException e) {
+        TrivetException error = StatusMapper.of(e, true);
+        if (!SessionCalls.isPassing(error.code())) {
+          throw error;
+        }
+        pause(error);
+      }
+    }
+  }
+
+  private static VolumeSession start(
+      Channel channel, SessionResponse response, long sentNanos, LongSupplier nanoTime) {
+    SessionRecord record = response.getSession();
+    Duration granted = Duration.ofMillis(record.getTtlMillis());
+    SessionClock clock = new SessionClock(nanoTime, granted, MARGIN, sentNanos);
+    VolumeSession session = new VolumeSession(channel, record, clock, nanoTime);
+    session.featureLevel = response.getFeatureLevel();
+    session.data.renewed(response.getLogIndex());
+    session.renewer.start();
+    return session;
   }
 
   /** Calls that carry this session. */
@@ -272,6 +303,14 @@ final class VolumeSession implements AutoCloseable {
     }
   }
 
+  /** Renews the session a last time, and ends it only here: another process will resume it. */
+  void leave() {
+    closing.countDown();
+    var _ = renew(RESUME_ATTEMPT);
+    isGivenBack = true;
+    clock.end();
+  }
+
   private void renewUntilOver() {
     Duration third = Duration.ofMillis(record.getTtlMillis()).dividedBy(3);
     Duration pause = third;
@@ -293,9 +332,8 @@ final class VolumeSession implements AutoCloseable {
     }
   }
 
-  private static SessionResponse renew(Channel channel, SessionRecord record, Duration limit) {
-    RenewSessionRequest request =
-        RenewSessionRequest.newBuilder().setSessionId(record.getSessionId()).build();
+  private static SessionResponse renew(Channel channel, long sessionId, Duration limit) {
+    RenewSessionRequest request = RenewSessionRequest.newBuilder().setSessionId(sessionId).build();
     return ask(channel, VolumesGrpc.getRenewSessionMethod(), request, limit);
   }
 
@@ -313,7 +351,7 @@ final class VolumeSession implements AutoCloseable {
   private boolean renew(Duration limit) {
     long sent = nanoTime.getAsLong();
     try {
-      SessionResponse response = renew(channel, record, limit);
+      SessionResponse response = renew(channel, record.getSessionId(), limit);
       featureLevel = response.getFeatureLevel();
       data.renewed(response.getLogIndex());
       renewedNanos = sent;

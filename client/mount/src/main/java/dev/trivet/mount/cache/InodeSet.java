@@ -20,8 +20,12 @@ public final class InodeSet {
     other.elements().forEach(this::add);
   }
 
-  private synchronized List<Long> elements() {
+  public synchronized List<Long> elements() {
     return List.copyOf(inodes);
+  }
+
+  public synchronized boolean isEmpty() {
+    return inodes.isEmpty();
   }
 
   public synchronized boolean contains(long inode) {

@@ -1,5 +1,7 @@
 package dev.trivet.mount.kernel;
 
+import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
@@ -9,6 +11,7 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.util.Arrays;
 
 /**
  * The few C library calls that a FUSE server needs. Each returns the call's result, or {@code
@@ -35,6 +38,14 @@ final class Libc {
       function("umount2", FunctionDescriptor.of(INT, POINTER, INT));
   private static final MethodHandle CLOCK_GETTIME =
       function("clock_gettime", FunctionDescriptor.of(INT, INT, POINTER));
+
+  /** Takes the function's address first. */
+  @SuppressWarnings("restricted")
+  private static final MethodHandle ANY =
+      Linker.nativeLinker()
+          .downcallHandle(
+              FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG),
+              Linker.Option.captureCallState("errno"));
 
   private Libc() {}
 
@@ -104,6 +115,46 @@ final class Libc {
     }
   }
 
+  /**
+   * Calls a rarely used function whose arguments are up to five integers or addresses, which both
+   * supported architectures pass in registers.
+   */
+  static int call(String function, long... arguments) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(CALL_STATE);
+      int result = (int) invoke(state, function, arguments);
+      return (int) orErrno(result, state);
+    }
+  }
+
+  /** As {@link #call}, for a function that returns 64 bits and cannot fail. */
+  static long callForLong(String function) {
+    try (Arena arena = Arena.ofConfined()) {
+      return invoke(arena.allocate(CALL_STATE), function);
+    }
+  }
+
+  private static long invoke(MemorySegment state, String name, long... arguments) {
+    long[] all = Arrays.copyOf(arguments, 5);
+    try {
+      return (long) ANY.invokeExact(function(name), state, all[0], all[1], all[2], all[3], all[4]);
+    } catch (Throwable e) {
+      throw broken(e);
+    }
+  }
+
+  static MemorySegment function(String name) {
+    return Linker.nativeLinker().defaultLookup().findOrThrow(name);
+  }
+
+  /** Returns a result that is not an error. */
+  static int require(int result, String what) throws IOException {
+    if (result < 0) {
+      throw new IOException(what + " failed: errno " + -result);
+    }
+    return result;
+  }
+
   private static long orErrno(long result, MemorySegment state) {
     return result < 0 ? -(int) ERRNO.get(state, 0L) : result;
   }
@@ -112,7 +163,7 @@ final class Libc {
     return new IllegalStateException("a native call could not be made", e);
   }
 
-  @SuppressWarnings("restricted") // The one place where native functions are bound.
+  @SuppressWarnings("restricted")
   private static MethodHandle bind(
       String name, FunctionDescriptor descriptor, Linker.Option... options) {
     Linker linker = Linker.nativeLinker();

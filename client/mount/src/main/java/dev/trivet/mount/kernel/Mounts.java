@@ -47,7 +47,7 @@ public final class Mounts {
    *
    * @param directory by the kernel's own name, without symbolic links
    */
-  static @Nullable String deviceAt(Path directory) throws IOException {
+  public static @Nullable String deviceAt(Path directory) throws IOException {
     String device = null;
     for (String line : lines(TABLE)) {
       String[] fields = line.split(" ", 6);
@@ -162,7 +162,7 @@ public final class Mounts {
   }
 
   /** The table writes space, tab, newline and backslash as octal escapes. */
-  private static String unescape(String text) {
+  static String unescape(String text) {
     return text.replace("\\040", " ")
         .replace("\\011", "\t")
         .replace("\\012", "\n")

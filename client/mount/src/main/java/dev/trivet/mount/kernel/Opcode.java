@@ -61,7 +61,7 @@ public final class Opcode {
   }
 
   /** Whether a request changes names, attributes or data. */
-  static boolean isChange(int opcode) {
+  public static boolean isChange(int opcode) {
     return switch (opcode) {
       case SETATTR, WRITE, FALLOCATE, SETXATTR, REMOVEXATTR, COPY_FILE_RANGE, TMPFILE -> true;
       default -> changesNames(opcode);

@@ -216,6 +216,11 @@ public final class Request {
     return answer.body().clear();
   }
 
+  /** Reads back what was put into {@link #reply()}. */
+  public long replyLong(int offset) {
+    return answer.body().getLong(offset);
+  }
+
   /** Sends what was put into {@link #reply()}. */
   public void send() {
     send(0, answer.body().position());

@@ -1,5 +1,7 @@
 package dev.trivet.mount.posix;
 
+import java.util.List;
+
 /** The file system of a mount, which may be replaced between requests. Thread-safe. */
 public interface FileSystemSource extends AutoCloseable {
   /**
@@ -14,6 +16,17 @@ public interface FileSystemSource extends AutoCloseable {
 
   /** How many accepted bytes are not committed yet. Does not block. */
   long uncommittedBytes();
+
+  /**
+   * Whether nothing would be lost if the process died: no change, error or lock. Does not block.
+   */
+  boolean isCommitted();
+
+  /** Commits all accepted changes, also those of files without a name. */
+  void commitAll();
+
+  /** The inodes of which accepted bytes were dropped. */
+  List<Long> lostWrites();
 
   /** Discards everything that is not committed. The session must be over. */
   @Override

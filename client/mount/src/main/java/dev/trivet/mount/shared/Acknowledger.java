@@ -35,6 +35,11 @@ final class Acknowledger {
     this.files = files;
   }
 
+  /** Makes later updates follow a number. Called before the first one. */
+  void continueAfter(long base) {
+    sequence = base;
+  }
+
   /** Sends what is due, or waits briefly for something to be. */
   void step() throws InterruptedException {
     long applied = follower.applied();

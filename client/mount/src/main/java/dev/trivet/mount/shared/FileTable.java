@@ -80,6 +80,10 @@ final class FileTable {
     return all().stream().mapToLong(file -> file.view(0, 0).writtenBytes()).sum();
   }
 
+  boolean isCommitted() {
+    return all().stream().allMatch(SharedFile::isClean) && lostWrites.isEmpty();
+  }
+
   InodeSet lostWrites() {
     return lostWrites;
   }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.shared;
 
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,20 @@ import java.util.List;
  * @param pid for F_GETLK; 0 if the holder is on another mount
  */
 public record HeldLock(long owner, long handle, int pid, LockRange range) {
+  public static HeldLock of(SavedLock saved) {
+    return new HeldLock(saved.getOwner(), saved.getHandle(), saved.getPid(), saved.getRange());
+  }
+
+  public SavedLock save(long inode) {
+    return SavedLock.newBuilder()
+        .setInode(inode)
+        .setOwner(owner)
+        .setHandle(handle)
+        .setPid(pid)
+        .setRange(range)
+        .build();
+  }
+
   boolean conflictsWith(HeldLock other) {
     return owner != other.owner
         && overlaps(other.range)

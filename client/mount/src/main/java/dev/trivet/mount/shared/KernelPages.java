@@ -1,9 +1,11 @@
 package dev.trivet.mount.shared;
 
 import dev.trivet.mount.kernel.KernelCache;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +36,36 @@ public final class KernelPages {
   /** The request that the thread is working on; 0 if none. */
   private long activeRequest;
 
+  private boolean isHeld;
   private boolean isClosed;
 
   /** Until this is called, the kernel has nothing cached. */
-  public void connect(KernelCache kernel) {
+  void connect(KernelCache kernel) {
     this.kernel = kernel;
     Thread.ofPlatform().daemon().name("volume-pages").start(() -> dropUntilClosed(kernel));
+  }
+
+  /** Makes later handles follow a number. */
+  synchronized void continueAfter(long base) {
+    lastHandle = base;
+  }
+
+  /**
+   * Postpones the dropping of pages until {@link #release}, because it can wait for a request.
+   * Returns false if the drop that is running has not ended in time.
+   */
+  public synchronized boolean hold(Duration limit) throws InterruptedException {
+    isHeld = true;
+    long end = System.nanoTime() + limit.toNanos();
+    while (activeRequest != 0 && System.nanoTime() - end < 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+    }
+    return activeRequest == 0;
+  }
+
+  public synchronized void release() {
+    isHeld = false;
+    notifyAll();
   }
 
   /** A number for a handle that is being opened. Must be taken before {@link #mayKeep}. */
@@ -140,7 +166,7 @@ public final class KernelPages {
   private synchronized long next() throws InterruptedException {
     activeRequest = 0;
     notifyAll();
-    while (!isClosed && outdated.isEmpty()) {
+    while (!isClosed && (isHeld || outdated.isEmpty())) {
       wait();
     }
     if (isClosed) {

@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.MountUpdate;
@@ -21,6 +22,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -174,6 +176,27 @@ public final class SharedLocks {
               () ->
                   replace(inode, locks(inode).stream().filter(condition.negate()).toList(), false));
     }
+  }
+
+  boolean isEmpty() {
+    return held.isEmpty();
+  }
+
+  /** All locks that are held, for the process that resumes the mount. */
+  public List<SavedLock> save() {
+    return held.entrySet().stream()
+        .flatMap(file -> file.getValue().stream().map(lock -> lock.save(file.getKey())))
+        .toList();
+  }
+
+  /** Called before any lock is taken. */
+  void restore(List<SavedLock> saved) {
+    held.putAll(
+        saved.stream()
+            .collect(
+                Collectors.groupingBy(
+                    SavedLock::getInode, Collectors.mapping(HeldLock::of, Collectors.toList()))));
+    fileSlots.acquireUninterruptibly(held.size());
   }
 
   /** Stores all locks on the cluster, before a mount that was alone shares the volume. */

@@ -4,13 +4,17 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.kernel.KernelCache;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.MountUpdate;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +40,15 @@ public final class SharedMount implements FileSystemSource {
    * @param joinLimit how long to wait for a mount that is alone
    */
   public record Settings(long cacheBytes, Duration joinLimit, Clock clock) {}
+
+  /**
+   * What a mount inherits from the process that served it before.
+   *
+   * @param base higher than every number that was given to an update or a handle
+   * @param openFiles finds the open files in the given file system
+   */
+  public record Resumption(
+      long base, Function<FileSystem, Handover> openFiles, List<SavedLock> locks) {}
 
   private interface Task {
     void run() throws InterruptedException;
@@ -91,6 +104,37 @@ public final class SharedMount implements FileSystemSource {
     }
   }
 
+  /** Continues the mount of another process, with the same session. Blocks. */
+  public static SharedMount resume(SharedSession session, Settings settings, Resumption previous) {
+    SharedMount mount = new SharedMount(session, settings);
+    try {
+      mount.resume(previous);
+      return mount;
+    } catch (RuntimeException e) {
+      mount.close();
+      throw e;
+    }
+  }
+
+  /** Starts in shared mode, which is right whichever mode the previous process was in. */
+  private void resume(Resumption previous) {
+    acknowledger.continueAfter(previous.base());
+    pages.continueAfter(previous.base());
+    locks.restore(previous.locks());
+    locks.publishAll();
+    var _ = acknowledger.request(MountUpdate.newBuilder().setAlone(false));
+    follower.catchUp();
+    shared.takeOver(previous.openFiles().apply(shared));
+    leases.revokeAll(1);
+    startThreads();
+  }
+
+  /** Lets this mount drop the kernel's pages. Those of an inherited open file may be outdated. */
+  public void connect(KernelCache kernel) {
+    pages.connect(kernel);
+    files.all().forEach(file -> pages.changed(file.inode, () -> true));
+  }
+
   private void join(Duration limit) {
     long began = System.nanoTime();
     follower.catchUp();
@@ -106,6 +150,10 @@ public final class SharedMount implements FileSystemSource {
     if (isOnlyWriter()) {
       becomeAlone();
     }
+    startThreads();
+  }
+
+  private void startThreads() {
     start("volume-changes", () -> follower.follow(locks::wake));
     start("volume-acknowledger", this::acknowledgeAndSwitch);
     start("volume-shared-write-back", this::writeBack);
@@ -161,6 +209,33 @@ public final class SharedMount implements FileSystemSource {
   public long uncommittedBytes() {
     ExclusiveFileSystem alone = exclusive;
     return alone == null ? files.bufferedBytes() : alone.uncommittedBytes();
+  }
+
+  @Override
+  public boolean isCommitted() {
+    ExclusiveFileSystem alone = exclusive;
+    return locks.isEmpty() && (alone == null ? files.isCommitted() : alone.isCommitted());
+  }
+
+  @Override
+  public void commitAll() {
+    mode.readLock().lock();
+    try {
+      ExclusiveFileSystem alone = exclusive;
+      if (alone == null) {
+        shared.syncAll();
+      } else {
+        alone.commitAll();
+      }
+    } finally {
+      mode.readLock().unlock();
+    }
+  }
+
+  @Override
+  public List<Long> lostWrites() {
+    ExclusiveFileSystem alone = exclusive;
+    return alone == null ? files.lostWrites().elements() : alone.lostWrites();
   }
 
   /** Stable between {@link #enter} and {@link #leave}. */
