@@ -20,7 +20,7 @@ final class BenchMountTest {
     int code =
         bench(
             "--rows",
-            "rm-rf,LS-LR,read-tree,random-read-8k,create-sync-8,sqlite-wal",
+            "rm-rf,LS-LR,read-tree,stat-read-cached,random-read-8k,create-sync-8,sqlite-wal",
             "-o",
             "json");
 
@@ -40,6 +40,7 @@ final class BenchMountTest {
             "untar",
             "ls-lR",
             "read-tree",
+            "stat-read-cached",
             "rm-rf",
             "sqlite-wal");
     assertThat(rows)

@@ -102,6 +102,7 @@ public final class MountBench {
       case UNTAR -> small.untar(files);
       case LIST_TREE -> small.listTree();
       case READ_TREE -> small.readTree();
+      case REREAD -> small.reread(load.duration());
       case REMOVE_TREE -> small.removeTree();
       case SQLITE -> databases.sqlite(load.duration());
       case PGBENCH -> databases.pgbench(load.duration().multipliedBy(3));

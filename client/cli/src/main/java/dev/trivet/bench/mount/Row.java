@@ -18,6 +18,7 @@ public enum Row {
   UNTAR("untar", "files/s"),
   LIST_TREE("ls-lR", "files/s"),
   READ_TREE("read-tree", "files/s"),
+  REREAD("stat-read-cached", "files/s"),
   REMOVE_TREE("rm-rf", "files/s"),
   SQLITE("sqlite-wal", "commits/s"),
   PGBENCH("pgbench", "tps"),
@@ -80,7 +81,7 @@ public enum Row {
   @Nullable Row prerequisite() {
     return switch (this) {
       case SEQ_READ, RANDOM_READ, OVERWRITE_SYNC -> SEQ_WRITE;
-      case LIST_TREE, READ_TREE, REMOVE_TREE -> UNTAR;
+      case LIST_TREE, READ_TREE, REREAD, REMOVE_TREE -> UNTAR;
       case DIRECTORY_STAT, DIRECTORY_LIST, DIRECTORY_CHURN -> DIRECTORY_FILL;
       default -> null;
     };

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** The rows that use many small files: synced ones, a tree, and one large directory. */
 final class SmallFiles {
   private static final int SYNCED_BYTES = 4096;
+  private static final int REREAD_FILES = 200;
   private static final int LARGEST_BYTES = 1 << 20;
 
   private final Path root;
@@ -65,7 +66,7 @@ final class SmallFiles {
     Random sizes = new Random(1);
     List<String> names = new ArrayList<>();
     for (int i = 0; i < files; i++) {
-      String directory = "d" + i / 400 + "/e" + i / 20;
+      String directory = treeDirectory(i);
       int size = (int) Math.min(Math.exp(sizes.nextGaussian(8.3, 1.3)), LARGEST_BYTES);
       Files.write(
           Files.createDirectories(source.resolve(directory)).resolve("f" + i), randomBytes(size));
@@ -85,6 +86,26 @@ final class SmallFiles {
           Programs.run("tar", "-xf", archive, "-C", tree);
           sync(tree);
         });
+  }
+
+  private static String treeDirectory(long file) {
+    return "d" + file / 400 + "/e" + file / 20;
+  }
+
+  /** Stats and reads a few files of the tree again and again, as a PHP application does. */
+  double reread(Duration duration) throws IOException, InterruptedException {
+    int count = Math.min(treeFiles, REREAD_FILES);
+    for (int i = 0; i < count; i++) {
+      statAndRead(i);
+    }
+    return Rate.during(duration, 1, (_, number) -> statAndRead(number % count));
+  }
+
+  private void statAndRead(long number) throws IOException {
+    Path file = tree.resolve(treeDirectory(number)).resolve("f" + number);
+    if (Files.size(file) != Files.readAllBytes(file).length) {
+      throw new IOException(file + " has another size than its content");
+    }
   }
 
   double listTree() throws IOException, InterruptedException {
