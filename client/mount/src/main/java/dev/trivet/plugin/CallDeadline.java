@@ -31,7 +31,7 @@ final class CallDeadline {
           what
               + " has not finished after "
               + limit.toMillis()
-              + " ms, the longest that Docker can wait; it continues in the background, so retry",
+              + " ms; it continues in the background, so retry",
           e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RuntimeException cause) {

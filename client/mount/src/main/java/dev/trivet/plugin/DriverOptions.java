@@ -9,6 +9,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.DriverMountOptions;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
 import java.util.Locale;
 import java.util.Map;
@@ -122,6 +123,38 @@ record DriverOptions(
           throw ErrorCode.INVALID_ARGUMENT.exception(
               "the option " + option.getKey() + " must be true or false, got '" + value + "'");
     };
+  }
+
+  /**
+   * Checks the options that were given against an existing volume.
+   *
+   * @throws dev.trivet.errors.TrivetException VOLUME_EXISTS if one differs
+   */
+  void requireMatch(VolumeRecord volume) {
+    String name = volume.getName();
+    if (quotaBytes != 0 && volume.getQuotaBytes() != quotaBytes) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with a quota of %d bytes, but %d was requested; see 'trivet volume update'"
+              .formatted(name, volume.getQuotaBytes(), quotaBytes));
+    }
+    String stored = Durabilities.nameOf(volume.getDurability());
+    if (durability != Durability.DURABILITY_UNSPECIFIED
+        && !stored.equals(Durabilities.nameOf(durability))) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with durability %s; see 'trivet volume update'"
+              .formatted(name, stored));
+    }
+    if (shared != null && shared != volume.getShared()) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with shared=%s; see 'trivet volume update'"
+              .formatted(name, volume.getShared()));
+    }
+    if (mount != null && !mount.equals(volume.getDriverMountOptions())) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume "
+              + name
+              + " exists with other values of the options ro and suid, which cannot be changed");
+    }
   }
 
   /** Creates the volume unless it exists. */

@@ -1,8 +1,11 @@
 package dev.trivet.plugin;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * One volume's mount on this server from the wish for it to its end. Guarded by the lock of its
  * {@link LiveMounts}.
  *
- * <p>Invariant: there are no users unless the mount is open; once {@code closing} is set no user
- * comes.
+ * <p>Invariant: there are no users unless the mount is open or being resumed; once {@code closing}
+ * is set, no user is added.
  */
 final class LiveMount {
   final String volume;
@@ -26,8 +29,17 @@ final class LiveMount {
    */
   private final Map<String, Integer> users = new HashMap<>();
 
+  /** The users whose Unmount may never come, because the daemon or the driver has restarted. */
+  private final Set<String> doubtfulUsers = new HashSet<>();
+
+  /** Whether it was inherited from the previous driver. */
+  boolean isResumed;
+
+  /** When it was last mounted for a user, or seen in a container. */
+  long usedNanos = System.nanoTime();
+
   /** Null while nobody ends this mount; done when the directory is free. */
-  @Nullable CompletableFuture<Void> closing;
+  @Nullable CompletableFuture<Boolean> closing;
 
   LiveMount(String volume, Path directory) {
     this.volume = volume;
@@ -48,6 +60,30 @@ final class LiveMount {
 
   void addUser(String id) {
     users.merge(id, 1, Integer::sum);
+    usedNanos = System.nanoTime();
+    saveUsers();
+  }
+
+  void inheritUsers(Map<String, Integer> inherited) {
+    isResumed = true;
+    users.putAll(inherited);
+    doubtUsers();
+  }
+
+  void doubtUsers() {
+    doubtfulUsers.addAll(users.keySet());
+    usedNanos = System.nanoTime();
+  }
+
+  /** Whether it is open and has users, but none for which an Unmount is certain to come. */
+  boolean mayBeAbandoned() {
+    return isOpen() && hasUsers() && doubtfulUsers.containsAll(users.keySet());
+  }
+
+  void saveUsers() {
+    if (isOpen()) {
+      opening.join().saveUsers(users);
+    }
   }
 
   /**
@@ -62,17 +98,31 @@ final class LiveMount {
     }
     if (mounts > 1) {
       users.put(id, mounts - 1);
+    } else {
+      doubtfulUsers.remove(id);
     }
+    saveUsers();
     return users.isEmpty();
   }
 
   /** As after one Mount of each id. */
   void countUsersOnce() {
     users.replaceAll((_, _) -> 1);
+    saveUsers();
   }
 
   void forgetUsers() {
     users.clear();
+  }
+
+  /** See {@link VolumeStatus#MOUNTED_AT}. */
+  @Nullable String mountedAt() {
+    if (isResumed && !opening.isDone()) {
+      return null;
+    }
+    return closing == null && isOpen() && opening.join().isAlive()
+        ? Instant.ofEpochMilli(opening.join().mountedMillis()).toString()
+        : "";
   }
 
   /** In words, for people. */
@@ -81,7 +131,7 @@ final class LiveMount {
       return "being unmounted";
     }
     if (!isOpen()) {
-      return "being mounted";
+      return isResumed ? "being resumed" : "being mounted";
     }
     return opening.join().isAlive()
         ? "mounted"

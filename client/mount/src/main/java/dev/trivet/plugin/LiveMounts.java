@@ -50,7 +50,7 @@ final class LiveMounts {
   private final Condition userLeft = lock.newCondition();
   private final Map<String, LiveMount> byVolume = new HashMap<>();
 
-  /** Once set, nothing is mounted any more. Guarded by the lock. */
+  /** While set, nothing is mounted. Guarded by the lock. */
   private boolean isStopping;
 
   /**
@@ -66,12 +66,12 @@ final class LiveMounts {
   /**
    * Makes the mount, or finds it, and counts the id as its user, once more if it is one.
    *
-   * @throws dev.trivet.errors.TrivetException STOPPING once {@link #awaitUnused} was called
+   * @throws dev.trivet.errors.TrivetException STOPPING once {@link #stopMounting} was called
    */
   Path mount(String volume, String id, CallDeadline deadline) {
     while (true) {
       LiveMount mount;
-      CompletableFuture<Void> closing;
+      CompletableFuture<Boolean> closing;
       lock.lock();
       try {
         if (isStopping) {
@@ -97,7 +97,10 @@ final class LiveMounts {
       if (closing != null) {
         deadline.await(closing, "unmounting the last mount of volume " + volume);
       } else {
-        deadline.await(mount.opening, "mounting volume " + volume);
+        // If a mount cannot be resumed, a new one is made.
+        deadline.await(
+            mount.isResumed ? mount.opening.exceptionally(_ -> null) : mount.opening,
+            "mounting volume " + volume);
       }
     }
   }
@@ -107,7 +110,7 @@ final class LiveMounts {
    * error.
    */
   void unmount(String volume, String id, CallDeadline deadline) {
-    CompletableFuture<Void> closing;
+    CompletableFuture<Boolean> closing;
     lock.lock();
     try {
       LiveMount mount = byVolume.get(volume);
@@ -127,7 +130,7 @@ final class LiveMounts {
    * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE if it has one
    */
   void release(String volume, CallDeadline deadline) {
-    CompletableFuture<Void> closing;
+    CompletableFuture<Boolean> closing;
     lock.lock();
     try {
       LiveMount mount = byVolume.get(volume);
@@ -196,25 +199,103 @@ final class LiveMounts {
     }
   }
 
-  /**
-   * For an engine that started anew: it knows the ids of its containers, but not how often it
-   * mounted for each, and will unmount once.
-   */
-  void countUsersOnce() {
+  /** See {@link VolumeStatus#MOUNTED_AT}. */
+  @Nullable String mountedAt(String volume) {
     lock.lock();
     try {
-      byVolume.values().forEach(LiveMount::countUsersOnce);
+      LiveMount mount = byVolume.get(volume);
+      return mount == null ? "" : mount.mountedAt();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Mounts nothing any more, and waits at most so long until every user has left. */
+  /** Takes over a mount of the previous driver, in the background. */
+  void resume(String volume, Map<String, Integer> users, MountOpener resumer) {
+    LiveMount mount = new LiveMount(volume, root.resolve(volume));
+    lock.lock();
+    try {
+      mount.inheritUsers(users);
+      byVolume.put(volume, mount);
+    } finally {
+      lock.unlock();
+    }
+    work.execute(() -> open(mount, resumer));
+  }
+
+  /**
+   * A new daemon unmounts once for each container that it keeps running, and never for those that
+   * it has stopped after a crash.
+   */
+  void daemonRestarted() {
+    lock.lock();
+    try {
+      byVolume.values().forEach(LiveMount::countUsersOnce);
+      byVolume.values().forEach(LiveMount::doubtUsers);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends the mounts whose Unmount may never come, once no container has had them for the grace. */
+  void releaseAbandoned() {
+    List<LiveMount> doubtful;
+    lock.lock();
+    try {
+      doubtful = byVolume.values().stream().filter(LiveMount::mayBeAbandoned).toList();
+    } finally {
+      lock.unlock();
+    }
+    for (LiveMount mount : doubtful) {
+      boolean isInContainer = mount.opening.join().mayBeInContainer();
+      lock.lock();
+      try {
+        if (isInContainer) {
+          mount.usedNanos = System.nanoTime();
+        } else if (mount.mayBeAbandoned()
+            && System.nanoTime() - mount.usedNanos > grace.toNanos()) {
+          LOG.info(
+              getMarker("LiveMounts.abandoned"),
+              "no container has volume {} any more; unmounting it",
+              mount.volume);
+          var _ = beginClosing(mount);
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /** Rejects new mounts from now on, and returns the open ones that are in use. */
+  List<OpenMount> stopMounting() {
+    lock.lock();
+    try {
+      isStopping = true;
+      return byVolume.values().stream()
+          .filter(mount -> mount.isOpen() && mount.hasUsers())
+          .map(mount -> mount.opening.join())
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void continueMounting() {
+    lock.lock();
+    try {
+      isStopping = false;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits until every user has left, but no longer than the limit. */
   void awaitUnused(Duration limit) {
     long left = limit.toNanos();
     lock.lock();
     try {
-      isStopping = true;
+      // A daemon that restarts after a crash stops this driver, and sends no Unmount.
+      byVolume.values().forEach(LiveMount::doubtUsers);
       for (LiveMount mount : byVolume.values()) {
         if (mount.hasUsers()) {
           LOG.info(
@@ -234,12 +315,16 @@ final class LiveMounts {
     }
   }
 
-  /** Ends every mount that is open; waits at most so long. */
+  /** Ends every mount that is open and not suspended; waits at most so long. */
   void closeAll(Duration limit) {
-    List<CompletableFuture<Void>> all;
+    List<CompletableFuture<Boolean>> all;
     lock.lock();
     try {
-      all = byVolume.values().stream().filter(LiveMount::isOpen).map(this::beginClosing).toList();
+      all =
+          byVolume.values().stream()
+              .filter(mount -> mount.isOpen() && !mount.opening.join().isSuspended())
+              .map(this::beginClosing)
+              .toList();
     } finally {
       lock.unlock();
     }
@@ -260,14 +345,14 @@ final class LiveMounts {
   /** Called under the lock. */
   private LiveMount begin(String volume) {
     LiveMount mount = new LiveMount(volume, root.resolve(volume));
-    work.execute(() -> open(mount));
+    work.execute(() -> open(mount, opener));
     return mount;
   }
 
-  private void open(LiveMount mount) {
+  private void open(LiveMount mount, MountOpener with) {
     OpenMount opened;
     try {
-      opened = opener.open(mount.volume, mount.directory);
+      opened = with.open(mount.volume, mount.directory);
     } catch (Throwable e) {
       // Whoever waits gets it, also an error of the machine; the next call tries again.
       failures.incrementAndGet();
@@ -278,7 +363,8 @@ final class LiveMounts {
     mount.opening.complete(opened);
     LOG.info(
         getMarker("LiveMounts.mounted-volume-at"),
-        "mounted volume {} at {}",
+        "{} volume {} at {}",
+        mount.isResumed ? "resumed" : "mounted",
         mount.volume,
         mount.directory);
     CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS, work)
@@ -289,6 +375,7 @@ final class LiveMounts {
     lock.lock();
     try {
       byVolume.remove(mount.volume, mount);
+      userLeft.signalAll();
     } finally {
       lock.unlock();
     }
@@ -309,11 +396,11 @@ final class LiveMounts {
     }
   }
 
-  /** Called under the lock, for an open mount. */
-  private CompletableFuture<Void> beginClosing(LiveMount mount) {
-    CompletableFuture<Void> closing = mount.closing;
+  /** Called under the lock, for a mount that is open or being resumed. */
+  private CompletableFuture<Boolean> beginClosing(LiveMount mount) {
+    CompletableFuture<Boolean> closing = mount.closing;
     if (closing == null) {
-      closing = CompletableFuture.runAsync(() -> close(mount), work);
+      closing = mount.opening.handleAsync((opened, _) -> close(mount, opened), work);
       mount.closing = closing;
       mount.forgetUsers();
       userLeft.signalAll();
@@ -321,10 +408,13 @@ final class LiveMounts {
     return closing;
   }
 
-  private void close(LiveMount mount) {
+  private boolean close(LiveMount mount, @Nullable OpenMount opened) {
     try {
-      mount.opening.join().close();
-      LOG.info(getMarker("LiveMounts.unmounted-volume"), "unmounted volume {}", mount.volume);
+      if (opened != null) {
+        opened.close();
+        LOG.info(getMarker("LiveMounts.unmounted-volume"), "unmounted volume {}", mount.volume);
+      }
+      return true;
     } finally {
       forget(mount);
     }

@@ -1,18 +1,52 @@
 package dev.trivet.plugin;
 
 import dev.trivet.metrics.MetricsPage;
+import java.time.Duration;
+import java.util.Map;
 
 /** One volume's file system, mounted on this server. Methods may be called by any thread. */
 interface OpenMount extends AutoCloseable {
   /**
-   * False once the mount can only give errors, its session having ended by time or by a fence, and
-   * when somebody unmounted it: the directory leads to this server's own disk then.
+   * False once the mount is fenced and can only give errors, and when somebody has unmounted it, so
+   * that the directory leads to this server's own disk.
    */
   boolean isAlive();
 
+  /** Whether the cluster has renewed the mount's session recently. */
+  default boolean isConnected() {
+    return true;
+  }
+
+  /** False only if it is certain that no container has the mount. Reads {@code /proc}. */
+  default boolean mayBeInContainer() {
+    return true;
+  }
+
+  /** When the volume was mounted, by this driver or an earlier one. */
+  default long mountedMillis() {
+    return 0;
+  }
+
+  /** Records for the next driver how often each of Docker's ids has mounted. */
+  default void saveUsers(Map<String, Integer> users) {}
+
   default void addMetrics(MetricsPage page) {}
 
-  /** Writes back, unmounts and lets the volume go; the directory is free afterwards. */
+  /** As {@link dev.trivet.mount.ResumableMount#pause}. */
+  default boolean pause(Duration limit) throws InterruptedException {
+    return false;
+  }
+
+  default void unpause() {}
+
+  /** Leaves a paused mount to the next driver. A later {@link #close} has no effect. */
+  default void suspend() {}
+
+  default boolean isSuspended() {
+    return false;
+  }
+
+  /** Writes back, unmounts and releases the volume; the directory is free afterwards. */
   @Override
   void close();
 }

@@ -17,9 +17,7 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -92,27 +90,23 @@ final class PluginSocket implements AutoCloseable {
     return new PluginSocket(path, loop, bound.channel(), connections, calls);
   }
 
-  /**
-   * Makes sure that no other plugin is at work.
-   *
-   * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if another process serves the socket
-   */
-  static void requireUnserved(Path path) {
-    if (!Files.exists(path)) {
+  /** Frees the path for the next driver. Calls that are under way are still answered. */
+  synchronized void stopListening() {
+    if (!channel.isOpen()) {
       return;
     }
-    try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      probe.connect(UnixDomainSocketAddress.of(path));
+    channel.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+    try {
+      Files.deleteIfExists(path);
     } catch (IOException e) {
-      return; // Nobody listens: it was left behind.
+      throw ErrorCode.LOCAL_IO.exception("cannot delete the socket " + path, e);
     }
-    throw ErrorCode.INVALID_ARGUMENT.exception("another process is listening on " + path);
   }
 
   /** Answers the calls that are under way, the last Unmount among them. */
   @Override
   public void close() {
-    channel.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+    stopListening();
     try {
       calls.awaitAdvanceInterruptibly(calls.arrive(), CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException _) {
@@ -125,10 +119,5 @@ final class PluginSocket implements AutoCloseable {
     connections.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
-    try {
-      Files.deleteIfExists(path);
-    } catch (IOException e) {
-      throw ErrorCode.LOCAL_IO.exception("cannot delete the socket " + path, e);
-    }
   }
 }

@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.client.Volumes;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,9 +21,6 @@ import org.slf4j.LoggerFactory;
  * that Docker has never asked for here. Methods block and throw what {@link Volumes} throws.
  */
 final class VolumeCatalog implements AutoCloseable {
-  /** No volume name begins with a dot, so this is never a mount point. */
-  private static final String FILE = ".known-volumes";
-
   private static final Duration REFRESH = Duration.ofSeconds(5);
   private static final Logger LOG = LoggerFactory.getLogger(VolumeCatalog.class);
 
@@ -42,7 +40,8 @@ final class VolumeCatalog implements AutoCloseable {
    * @param directory outlives the driver's container and a reboot
    */
   static VolumeCatalog start(Volumes volumes, Path directory) {
-    VolumeCatalog catalog = new VolumeCatalog(volumes, KnownVolumes.load(directory.resolve(FILE)));
+    KnownVolumes known = KnownVolumes.load(DriverPaths.knownVolumes(directory));
+    VolumeCatalog catalog = new VolumeCatalog(volumes, known);
     catalog.refresher.start();
     return catalog;
   }

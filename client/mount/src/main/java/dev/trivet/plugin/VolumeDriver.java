@@ -3,10 +3,9 @@ package dev.trivet.plugin;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import dev.trivet.client.Durabilities;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.Durability;
+import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.log.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,11 +18,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's calls. Every answer has {@code Err}, empty if all is well; an answer is given within
- * {@link #LIMIT}. Methods block and may be called by any number of virtual threads.
+ * Docker's calls. Every response has {@code Err}, which is empty after a success. Methods block and
+ * may be called by any number of virtual threads.
  */
 final class VolumeDriver {
-  /** Below the two seconds that are promised: the rest is for the way. */
+  /** Of every call but Mount and Create, which get it on top of their wait. */
   static final Duration LIMIT = Duration.ofMillis(1_800);
 
   /** Calls whose work may be under way, answered or not. */
@@ -34,10 +33,18 @@ final class VolumeDriver {
 
   private final VolumeCatalog volumes;
   private final LiveMounts mounts;
+  private final Duration wait;
+  private final Runnable handOver;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
   private final Semaphore calls = new Semaphore(MOST_CALLS);
 
-  VolumeDriver(VolumeCatalog volumes, LiveMounts mounts) {
+  /**
+   * @param wait how long Mount and Create retry
+   * @param handOver leaves the mounts and the socket to the next driver
+   */
+  VolumeDriver(VolumeCatalog volumes, LiveMounts mounts, Duration wait, Runnable handOver) {
+    this.wait = wait;
+    this.handOver = handOver;
     this.volumes = volumes;
     this.mounts = mounts;
   }
@@ -45,17 +52,19 @@ final class VolumeDriver {
   /** The answer to a call, or null if the API has no such path. */
   @Nullable Struct answer(String path, Struct request) {
     CallDeadline deadline = new CallDeadline(LIMIT);
+    CallDeadline patient = new CallDeadline(wait.plus(LIMIT));
     try {
       return switch (path) {
         case "/Plugin.Activate" -> activate();
         case "/VolumeDriver.Capabilities" -> capabilities();
-        case "/VolumeDriver.Create" -> create(name(request), request, deadline);
+        case "/VolumeDriver.Create" -> create(name(request), request, patient);
         case "/VolumeDriver.Remove" -> remove(name(request), deadline);
-        case "/VolumeDriver.Mount" -> mount(name(request), id(request), deadline);
+        case "/VolumeDriver.Mount" -> mount(name(request), id(request), patient);
         case "/VolumeDriver.Unmount" -> unmount(name(request), id(request), deadline);
         case "/VolumeDriver.Path" -> done("Mountpoint", text(mounts.directoryOf(name(request))));
         case "/VolumeDriver.Get" -> get(name(request), deadline);
         case "/VolumeDriver.List" -> list(deadline);
+        case DriverPaths.YIELD_CALL -> yieldTo(request);
         default -> null;
       };
     } catch (TrivetException e) {
@@ -67,9 +76,17 @@ final class VolumeDriver {
     return Struct.newBuilder().putFields("Err", text(message)).build();
   }
 
-  /** An engine's first call: mounts that are there were made for one that has ended. */
+  private Struct yieldTo(Struct successor) {
+    if (!successor.getFieldsOrDefault(Predecessor.TAKE_OVER, text("")).getBoolValue()) {
+      return error("a volume driver is running");
+    }
+    handOver.run();
+    return done();
+  }
+
+  /** A daemon's first call, so any existing mounts were made for an earlier one. */
   private Struct activate() {
-    mounts.countUsersOnce();
+    mounts.daemonRestarted();
     return done("Implements", list(ListValue.newBuilder().addValues(text("VolumeDriver"))));
   }
 
@@ -82,31 +99,11 @@ final class VolumeDriver {
     DriverOptions options =
         DriverOptions.of(
             request.getFieldsOrDefault("Opts", Value.getDefaultInstance()).getStructValue());
-    VolumeRecord volume =
-        within(deadline, "creating volume " + name, () -> volumes.create(name, options));
-    if (options.quotaBytes() != 0 && volume.getQuotaBytes() != options.quotaBytes()) {
-      throw ErrorCode.VOLUME_EXISTS.exception(
-          "volume %s exists with a quota of %d bytes, but %d was requested; see 'trivet volume update'"
-              .formatted(name, volume.getQuotaBytes(), options.quotaBytes()));
-    }
-    String durability = Durabilities.nameOf(volume.getDurability());
-    if (options.durability() != Durability.DURABILITY_UNSPECIFIED
-        && !durability.equals(Durabilities.nameOf(options.durability()))) {
-      throw ErrorCode.VOLUME_EXISTS.exception(
-          "volume %s exists with durability %s; see 'trivet volume update'"
-              .formatted(name, durability));
-    }
-    if (options.shared() != null && options.shared() != volume.getShared()) {
-      throw ErrorCode.VOLUME_EXISTS.exception(
-          "volume %s exists with shared=%s; see 'trivet volume update'"
-              .formatted(name, volume.getShared()));
-    }
-    if (options.mount() != null && !options.mount().equals(volume.getDriverMountOptions())) {
-      throw ErrorCode.VOLUME_EXISTS.exception(
-          "volume "
-              + name
-              + " exists with other values of the options ro and suid, which cannot be changed");
-    }
+    options.requireMatch(
+        within(
+            deadline,
+            "creating volume " + name,
+            () -> Retries.within(wait, () -> volumes.create(name, options))));
     return done();
   }
 
@@ -146,10 +143,7 @@ final class VolumeDriver {
       VolumeRecord record = within(deadline, "looking at volume " + name, () -> volumes.get(name));
       volume.putFields(
           "CreatedAt", text(Instant.ofEpochMilli(record.getCreatedMillis()).toString()));
-      status
-          .putFields("used_bytes", text(Long.toString(record.getUsedBytes())))
-          .putFields("quota_bytes", text(Long.toString(record.getQuotaBytes())))
-          .putFields("mounted", text(record.getSessionId() == 0 ? "nowhere" : "on a server"));
+      VolumeStatus.of(record).forEach((field, value) -> status.putFields(field, text(value)));
     } catch (TrivetException e) {
       boolean exists =
           state != null || volumes.isKnown(name) || e.code() == ErrorCode.PERMISSION_DENIED;
@@ -157,6 +151,10 @@ final class VolumeDriver {
         throw e;
       }
       status.putFields("cluster", text(String.valueOf(e.getMessage())));
+    }
+    String mountedAt = mounts.mountedAt(name);
+    if (mountedAt != null) {
+      status.putFields(VolumeStatus.MOUNTED_AT, text(mountedAt));
     }
     status
         .putFields("here", text(state == null ? "not mounted" : state))

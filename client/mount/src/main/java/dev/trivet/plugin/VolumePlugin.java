@@ -2,10 +2,13 @@ package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.metrics.MetricsPage;
+import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.plugin.keeper.KeeperClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 
 /** The running driver: socket, mounts and connections to the cluster. Closed once. */
 public final class VolumePlugin implements AutoCloseable {
@@ -15,12 +18,15 @@ public final class VolumePlugin implements AutoCloseable {
    */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
+  /** How long Mount and Create wait for an election, or for a dead holder's session to expire. */
+  private static final Duration WAIT = Duration.ofSeconds(30);
+
+  private static final Duration ABANDONED_CHECK = Duration.ofSeconds(2);
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
   /**
-   * How long a plugin that is told to stop goes on for the containers that use its volumes. An
-   * engine that shuts down stops all containers at once, each with some seconds to write what it
-   * has, and unmounts their volumes afterwards.
+   * How long a driver that is told to stop goes on serving its containers. When Docker shuts down,
+   * it stops all containers at once, and they need their volumes for their last writes.
    */
   private static final int USE_SECONDS = 40;
 
@@ -32,39 +38,67 @@ public final class VolumePlugin implements AutoCloseable {
   private final TrivetClient client;
   private final VolumeCatalog catalog;
   private final LiveMounts mounts;
+  private final KeeperClient keeper;
+  private final MountHandover handover;
   private final PluginSocket socket;
+  private final Thread releaser;
+  private final CountDownLatch replaced = new CountDownLatch(1);
 
-  VolumePlugin(TrivetClient client, VolumeCatalog catalog, LiveMounts mounts, PluginSocket socket) {
-    this.catalog = catalog;
+  VolumePlugin(
+      TrivetClient client, DriverPaths paths, KeeperClient keeper, LiveMounts mounts, Duration wait)
+      throws IOException {
     this.client = client;
+    this.keeper = keeper;
     this.mounts = mounts;
-    this.socket = socket;
+    this.handover = new MountHandover(mounts, keeper);
+    this.catalog = VolumeCatalog.start(client.volumes(), paths.mounts());
+    try {
+      VolumeDriver driver = new VolumeDriver(catalog, mounts, wait, this::handOver);
+      this.socket = PluginSocket.serve(paths.socket(), driver);
+    } catch (IOException | RuntimeException e) {
+      catalog.close();
+      throw e;
+    }
+    this.releaser = Thread.ofPlatform().daemon().name("abandoned-mounts").start(this::release);
   }
 
   /**
-   * Detaches what an earlier plugin left, then serves. The cluster need not be there yet.
+   * Resumes or detaches what an earlier driver left, then serves. The cluster need not be up yet.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if another process serves the socket
-   * @param socket where the engine looks: {@code /run/docker/plugins/NAME.sock}
-   * @param root the folder in which volumes are mounted; its mounts must be seen by the engine. It
-   *     also holds the known volume names, so it should survive a reboot
+   * @param socket where Docker looks: {@code /run/docker/plugins/NAME.sock}
+   * @param root the directory in which volumes are mounted; Docker must see its mounts. It also
+   *     holds the known volume names, so it should survive a reboot
    * @param client of the cluster; closed with the plugin, also when this fails
    */
   public static VolumePlugin start(Path socket, Path root, TrivetClient client) throws IOException {
-    Path directory = root.toAbsolutePath().normalize();
+    return start(new DriverPaths(socket, root), client, false, WAIT);
+  }
+
+  /** As {@link #start}, but first waits until a running driver has handed over its mounts. */
+  public static VolumePlugin takeOver(Path socket, Path root, TrivetClient client)
+      throws IOException {
+    return start(new DriverPaths(socket, root), client, true, WAIT);
+  }
+
+  static VolumePlugin start(
+      DriverPaths given, TrivetClient client, boolean takesOver, Duration wait) throws IOException {
+    KeeperClient keeper = null;
     try {
-      PluginSocket.requireUnserved(socket);
-      KernelMounts.detachBelow(directory);
-      LiveMounts mounts = new LiveMounts(new KernelMounts(client, holder()), directory, GRACE);
-      VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory);
-      try {
-        VolumeDriver driver = new VolumeDriver(catalog, mounts);
-        return new VolumePlugin(client, catalog, mounts, PluginSocket.serve(socket, driver));
-      } catch (IOException | RuntimeException e) {
-        catalog.close();
-        throw e;
-      }
+      Predecessor.displace(given.socket(), takesOver, client.volumes());
+      // The mount table has paths without symbolic links.
+      DriverPaths paths =
+          new DriverPaths(given.socket(), Files.createDirectories(given.mounts()).toRealPath());
+      paths.createStateDirectory();
+      keeper = KeeperClient.start(paths);
+      KernelMounts kernel = new KernelMounts(client, paths, keeper, holder(), wait);
+      LiveMounts mounts = new LiveMounts(kernel, paths.mounts(), GRACE);
+      kernel.resumeAll(mounts);
+      return new VolumePlugin(client, paths, keeper, mounts, wait);
     } catch (IOException | RuntimeException e) {
+      if (keeper != null) {
+        keeper.close();
+      }
       client.close();
       throw e;
     }
@@ -75,22 +109,54 @@ public final class VolumePlugin implements AutoCloseable {
     mounts.addMetrics(page);
   }
 
+  /** Without a process id, because the session outlives the process. */
   private static String holder() throws IOException {
-    return Files.readString(HOST_NAME).strip()
-        + ", volume plugin, process "
-        + ProcessHandle.current().pid();
+    return Files.readString(HOST_NAME).strip() + ", volume plugin";
+  }
+
+  private void release() {
+    try {
+      while (true) {
+        Thread.sleep(ABANDONED_CHECK);
+        mounts.releaseAbandoned();
+      }
+    } catch (InterruptedException _) {
+      // The plugin was closed.
+    }
+  }
+
+  private void handOver() {
+    handover.suspendForSuccessor();
+    mounts.closeAll(Duration.ofSeconds(2));
+    catalog.close();
+    keeper.close();
+    socket.stopListening();
+    replaced.countDown();
+  }
+
+  /** Waits until another driver has taken over. This one must then be closed. */
+  public void awaitReplaced() throws InterruptedException {
+    replaced.await();
   }
 
   /**
-   * Waits until no container uses a volume, but not for ever, then unmounts every volume. Until
-   * then the engine's calls are answered, but nothing more is mounted.
+   * Serves until no container uses a volume, for a limited time. Mounts that are still in use are
+   * then left to the next driver if a keeper is running, and unmounted otherwise.
    */
   @Override
   public void close() {
-    mounts.awaitUnused(Duration.ofSeconds(USE_SECONDS));
-    mounts.closeAll(Duration.ofSeconds(CLOSE_SECONDS));
+    if (replaced.getCount() > 0) {
+      if (!handover.isPossible()) {
+        var _ = mounts.stopMounting();
+      }
+      mounts.awaitUnused(Duration.ofSeconds(USE_SECONDS));
+      handover.suspendForStop();
+      mounts.closeAll(Duration.ofSeconds(CLOSE_SECONDS));
+    }
+    releaser.interrupt();
     socket.close();
     catalog.close();
+    keeper.close();
     client.close();
   }
 }

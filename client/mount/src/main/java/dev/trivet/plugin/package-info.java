@@ -3,14 +3,12 @@
  *
  * <p>Start reading at {@code VolumePlugin}, which owns the other parts. {@code PluginSocket} serves
  * HTTP, {@code VolumeDriver} implements the calls, and {@code LiveMounts} tracks this server's
- * mounts and their users.
+ * mounts and their users. {@code MountHandover} leaves the mounts to the next driver, in which
+ * {@code KernelMounts} resumes them; the keeper holds their descriptors in between.
  *
- * <p>Every call gets a response within two seconds whatever the cluster does, because the daemon
- * blocks while it waits. Unfinished work continues, and a retry finds it done. Mounts end with this
- * process, so at startup the driver detaches stale ones, and it accepts an Unmount for an unknown
- * id. Only the known volume names are stored on disk.
- *
- * <p>Calls run on virtual threads.
+ * <p>Docker blocks while it waits for a response. So Mount and Create respond within about 30 s
+ * whatever the cluster does, and all other calls within two. Unfinished work continues, and a retry
+ * finds it done. Calls run on virtual threads.
  */
 @NullMarked
 package dev.trivet.plugin;

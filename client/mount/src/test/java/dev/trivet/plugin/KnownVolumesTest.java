@@ -7,6 +7,7 @@ import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.ListVolumesRequest;
@@ -124,7 +125,10 @@ final class KnownVolumesTest {
 
   private VolumePlugin startPlugin() throws IOException {
     return VolumePlugin.start(
-        socket(), directory.resolve("mounts"), TrivetClient.connect(List.of(endpoint)));
+        new DriverPaths(socket(), directory.resolve("mounts")),
+        TrivetClient.connect(List.of(endpoint)),
+        false,
+        Duration.ZERO);
   }
 
   private void restartPlugin() throws IOException {

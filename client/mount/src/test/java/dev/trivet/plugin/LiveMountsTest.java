@@ -11,6 +11,7 @@ import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,7 +67,7 @@ final class LiveMountsTest {
     mayClose.release();
     try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"));
         VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory)) {
-      VolumeDriver driver = new VolumeDriver(catalog, mounts);
+      VolumeDriver driver = new VolumeDriver(catalog, mounts, LONG, () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 
@@ -75,6 +76,26 @@ final class LiveMountsTest {
     }
 
     assertThat(mounts.stateOf("v")).isNull();
+  }
+
+  @Test
+  void aMountOfACrashedDaemonIsReleasedOnceNoContainerHasIt() {
+    LiveMounts impatient = new LiveMounts(this::open, ROOT, Duration.ZERO);
+    mayClose.release();
+    TestMount mount = new TestMount();
+    impatient.resume("v", Map.of("stopped", 1), (_, _) -> mount);
+    await().until(() -> "mounted".equals(impatient.stateOf("v")));
+    impatient.releaseAbandoned();
+    assertThat(impatient.stateOf("v")).isEqualTo("mounted");
+
+    mount.isInContainer = false;
+    impatient.mount("v", "copying", in(LONG));
+    impatient.releaseAbandoned();
+    assertThat(impatient.stateOf("v")).isEqualTo("mounted");
+
+    impatient.unmount("v", "copying", in(LONG));
+    impatient.releaseAbandoned();
+    await().until(() -> mount.isClosed);
   }
 
   @Test
@@ -219,6 +240,13 @@ final class LiveMountsTest {
     @Override
     public boolean isAlive() {
       return isAlive;
+    }
+
+    volatile boolean isInContainer = true;
+
+    @Override
+    public boolean mayBeInContainer() {
+      return isInContainer;
     }
 
     @Override

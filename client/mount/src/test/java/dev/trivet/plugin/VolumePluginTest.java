@@ -9,6 +9,8 @@ import com.google.protobuf.Value;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.plugin.keeper.KeeperClient;
 import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,7 +58,8 @@ final class VolumePluginTest {
   }
 
   private VolumePlugin startPlugin() throws IOException {
-    return VolumePlugin.start(socket, folder.resolve("mounts"), connect());
+    return VolumePlugin.start(
+        new DriverPaths(socket, folder.resolve("mounts")), connect(), false, Duration.ZERO);
   }
 
   private TrivetClient connect() {
@@ -184,9 +187,9 @@ final class VolumePluginTest {
     Path path = folder.resolve("plugins/busy.sock");
     TrivetClient client = connect();
     LiveMounts mounts = new LiveMounts((_, _) -> new NoMount(), folder, Duration.ofMinutes(1));
-    VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), folder);
-    VolumeDriver driver = new VolumeDriver(catalog, mounts);
-    VolumePlugin busy = new VolumePlugin(client, catalog, mounts, PluginSocket.serve(path, driver));
+    DriverPaths paths = new DriverPaths(path, folder);
+    VolumePlugin busy =
+        new VolumePlugin(client, paths, KeeperClient.start(paths), mounts, Duration.ZERO);
     try (EngineConnection caller = new EngineConnection(path)) {
       assertThat(caller.error("/VolumeDriver.Mount", VOLUME)).isEmpty();
 

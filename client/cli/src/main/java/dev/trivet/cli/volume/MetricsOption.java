@@ -1,8 +1,10 @@
 package dev.trivet.cli.volume;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.net.HostAndPort;
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.trivet.client.Endpoints;
@@ -13,9 +15,12 @@ import dev.trivet.metrics.ProcessMetrics;
 import dev.trivet.settings.OfOneCommand;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 
 /** The option {@code --metrics}, and the HTTP server that it starts. */
@@ -30,12 +35,46 @@ final class MetricsOption implements OfOneCommand {
 
   /** A running endpoint, or none if the option is not given. */
   static final class Endpoint implements AutoCloseable {
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final int WARN_AFTER_ATTEMPTS = 30;
+
     private final List<MetricSource> sources =
         new CopyOnWriteArrayList<>(List.of(ProcessMetrics::addTo));
-    private final @Nullable HttpServer server;
+    private @Nullable HttpServer server;
+    private boolean isClosed;
 
-    private Endpoint(@Nullable HttpServer server) {
-      this.server = server;
+    private synchronized void bind(HostAndPort local) throws IOException {
+      if (!isClosed) {
+        InetSocketAddress address = new InetSocketAddress(local.getHost(), local.getPort());
+        // HttpServer leaks its socket if it cannot bind, so the address is tried without it.
+        try (ServerSocket probe = new ServerSocket()) {
+          probe.bind(address);
+        }
+        HttpServer bound = HttpServer.create(address, 0);
+        bound.createContext("/", this::respond);
+        bound.setExecutor(task -> Thread.ofVirtual().name("metrics").start(task));
+        bound.start();
+        server = bound;
+      }
+    }
+
+    private void bindWhenFree(HostAndPort local) {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          bind(local);
+          return;
+        } catch (IOException e) {
+          if (attempt == WARN_AFTER_ATTEMPTS) {
+            LoggerFactory.getLogger(MetricsOption.class)
+                .warn(
+                    getMarker("MetricsOption.address-in-use"),
+                    "cannot serve metrics at {} yet: {}",
+                    local,
+                    e.getMessage());
+          }
+          Uninterruptibles.sleepUninterruptibly(RETRY_INTERVAL);
+        }
+      }
     }
 
     void add(MetricSource source) {
@@ -58,7 +97,8 @@ final class MetricsOption implements OfOneCommand {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+      isClosed = true;
       if (server != null) {
         server.stop(0);
       }
@@ -67,25 +107,34 @@ final class MetricsOption implements OfOneCommand {
 
   /** Call it before mounting, so that a bad address leaves nothing mounted. */
   Endpoint start() {
-    List<String> given = Endpoints.parse(List.of(address)).addresses();
-    if (given.isEmpty()) {
-      return new Endpoint(null);
+    Endpoint endpoint = new Endpoint();
+    HostAndPort local = parse();
+    if (local != null) {
+      try {
+        endpoint.bind(local);
+      } catch (IOException e) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "cannot serve metrics at " + local + ": " + e.getMessage(), e);
+      }
     }
+    return endpoint;
+  }
+
+  /** As {@link #start}, but retries in the background while another process has the address. */
+  Endpoint startWhenFree() {
+    Endpoint endpoint = new Endpoint();
+    HostAndPort local = parse();
+    if (local != null) {
+      Thread.ofVirtual().name("metrics-start").start(() -> endpoint.bindWhenFree(local));
+    }
+    return endpoint;
+  }
+
+  private @Nullable HostAndPort parse() {
+    List<String> given = Endpoints.parse(List.of(address)).addresses();
     if (given.size() > 1 || Endpoints.parse(List.of(address)).scheme().equals("https://")) {
       throw ErrorCode.INVALID_ARGUMENT.exception("--metrics takes one HOST:PORT, got " + address);
     }
-    HostAndPort local = HostAndPort.fromString(given.getFirst());
-    try {
-      HttpServer server =
-          HttpServer.create(new InetSocketAddress(local.getHost(), local.getPort()), 0);
-      Endpoint endpoint = new Endpoint(server);
-      server.createContext("/", endpoint::respond);
-      server.setExecutor(task -> Thread.ofVirtual().name("metrics").start(task));
-      server.start();
-      return endpoint;
-    } catch (IOException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "cannot serve metrics at " + local + ": " + e.getMessage(), e);
-    }
+    return given.isEmpty() ? null : HostAndPort.fromString(given.getFirst());
   }
 }

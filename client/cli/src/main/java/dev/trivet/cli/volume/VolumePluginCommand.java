@@ -3,6 +3,8 @@ package dev.trivet.cli.volume;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -42,17 +44,40 @@ public final class VolumePluginCommand implements Callable<Integer> {
               + " ${DEFAULT-VALUE}).")
   private Path mounts = Path.of("");
 
+  @Option(
+      names = "--take-over",
+      description =
+          "If a driver is running, take over its mounts once the cluster responds, instead of"
+              + " failing. Needs a keeper.")
+  private boolean takesOver;
+
+  @Option(
+      names = "--keeper",
+      description =
+          "Run the keeper instead of the driver: a second process that keeps the mounts while the"
+              + " driver restarts.")
+  private boolean isKeeper;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (isKeeper) {
+      DriverPaths paths = new DriverPaths(socket, mounts);
+      Keeper.run(paths, () -> output.place("keeping mounts at ", paths.keeperSocket()));
+      return 0;
+    }
     CountDownLatch closed = new CountDownLatch(1);
-    try (MetricsOption.Endpoint endpoint = metrics.start();
-        VolumePlugin plugin = VolumePlugin.start(socket, mounts, connection.connect())) {
+    // A driver that is being replaced still has the metrics port.
+    try (MetricsOption.Endpoint endpoint = takesOver ? metrics.startWhenFree() : metrics.start();
+        VolumePlugin plugin =
+            takesOver
+                ? VolumePlugin.takeOver(socket, mounts, connection.connect())
+                : VolumePlugin.start(socket, mounts, connection.connect())) {
       endpoint.add(plugin::addMetrics);
       Thread serving = Thread.currentThread();
       Runtime.getRuntime()
           .addShutdownHook(new Thread(() -> stop(serving, closed), "volume-plugin-stop"));
       output.place("serving volumes at ", socket);
-      new CountDownLatch(1).await();
+      plugin.awaitReplaced();
       return 0;
     } catch (InterruptedException _) {
       return 0; // Told to stop: the plugin is closed by now.

@@ -1,0 +1,77 @@
+package dev.trivet.plugin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.client.Volumes;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.http.UnixHttpClient;
+import dev.trivet.plugin.keeper.DriverPaths;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Whoever serves the plugin socket when a driver starts: the keeper, or another driver. */
+final class Predecessor {
+  /** The field of the yield call that allows a driver to hand over its mounts. */
+  static final String TAKE_OVER = "TakeOver";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Predecessor.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration BACKOFF = Duration.ofSeconds(5);
+  private static final String ACCEPTED = "{\"Err\":\"\"}";
+
+  private Predecessor() {}
+
+  /**
+   * Returns once nobody serves the socket.
+   *
+   * @param takesOver whether to replace a running driver. It is asked only when this one can use
+   *     the cluster, so wrong settings never end a working mount
+   * @throws TrivetException INVALID_ARGUMENT if a driver serves it that is not to be replaced
+   */
+  static void displace(Path socket, boolean takesOver, Volumes volumes) {
+    if (!UnixHttpClient.isServed(socket) || ask(socket, false).equals(ACCEPTED)) {
+      return;
+    }
+    if (!takesOver) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("another process is listening on " + socket);
+    }
+    while (UnixHttpClient.isServed(socket)) {
+      String obstacle;
+      try {
+        var _ = volumes.list();
+        obstacle = ask(socket, true);
+      } catch (TrivetException e) {
+        obstacle = e.getMessage();
+      }
+      if (ACCEPTED.equals(obstacle)) {
+        return;
+      }
+      LOG.warn(
+          getMarker("Predecessor.not-replaced"),
+          "cannot take over from the running driver yet: {}",
+          obstacle);
+      try {
+        Thread.sleep(BACKOFF);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw ErrorCode.STOPPING.exception("the volume driver is stopping", e);
+      }
+    }
+  }
+
+  private static String ask(Path socket, boolean takesOver) {
+    byte[] body = ("{\"" + TAKE_OVER + "\":" + takesOver + "}").getBytes(UTF_8);
+    try {
+      return new UnixHttpClient(socket, TIMEOUT)
+          .send("POST", DriverPaths.YIELD_CALL, "application/json", body)
+          .body();
+    } catch (IOException e) {
+      return e.toString();
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package dev.trivet.plugin;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import java.time.Duration;
+
+/** Repeats work through an election, or until another holder's session has ended. */
+final class Retries {
+  private static final Duration BACKOFF = Duration.ofMillis(250);
+
+  /** Work that is safe to repeat. */
+  interface Work<T, E extends Exception> {
+    T run() throws E;
+  }
+
+  private Retries() {}
+
+  /**
+   * @param limit after which no further attempt begins, and the last error is thrown
+   */
+  static <T, E extends Exception> T within(Duration limit, Work<T, E> work) throws E {
+    long end = System.nanoTime() + limit.toNanos();
+    while (true) {
+      try {
+        return work.run();
+      } catch (TrivetException e) {
+        if (!mayPass(e.code()) || System.nanoTime() - end >= 0) {
+          throw e;
+        }
+        try {
+          Thread.sleep(BACKOFF);
+        } catch (InterruptedException _) {
+          Thread.currentThread().interrupt();
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean mayPass(ErrorCode code) {
+    return switch (code) {
+      case VOLUME_IN_USE, NO_LEADER, NOT_LEADER, STOPPING, UNREACHABLE -> true;
+      case TOO_MANY_REQUESTS, OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> true;
+      default -> false;
+    };
+  }
+}
