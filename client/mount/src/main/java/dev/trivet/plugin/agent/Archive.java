@@ -3,33 +3,48 @@ package dev.trivet.plugin.agent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Files as the engine takes them into a container: a tar archive, made by the image's busybox. */
+/** Tar archives for Docker, made by the image's busybox. */
 final class Archive {
   private static final String BUSYBOX = "/bin/busybox";
 
   private Archive() {}
 
   /**
-   * A folder with all that is in it.
+   * A small directory with all that is in it.
    *
    * @param root what the archive's paths are relative to
    * @throws IOException when busybox is not there, or could not read something
    */
   static byte[] of(Path root, String folder) throws IOException {
-    Process tar = new ProcessBuilder(BUSYBOX, "tar", "-c", "-C", root.toString(), folder).start();
+    return tar(List.of("-C", root.toString(), folder));
+  }
+
+  /** Writes an archive to a file, with the targets of symbolic links in their place. */
+  static void writeFollowingLinks(Path root, List<String> names, Path file) throws IOException {
+    List<String> arguments =
+        new ArrayList<>(List.of("-h", "-f", file.toString(), "-C", root.toString()));
+    arguments.addAll(names);
+    var _ = tar(arguments);
+  }
+
+  private static byte[] tar(List<String> arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(BUSYBOX, "tar", "-c"));
+    command.addAll(arguments);
+    Process tar = new ProcessBuilder(command).start();
     tar.getOutputStream().close();
-    // Secrets are small, and so are complaints about them: none fills a pipe while the other is
-    // read.
+    // Error messages are too short to fill their pipe while the output is read.
     byte[] archive = tar.getInputStream().readAllBytes();
-    String complaint = new String(tar.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+    String error = new String(tar.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
     try {
       if (tar.waitFor() != 0) {
-        throw new IOException("tar of %s: %s".formatted(folder, complaint.strip()));
+        throw new IOException("tar of %s: %s".formatted(arguments.getLast(), error.strip()));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while tar read " + folder, e);
+      throw new IOException("interrupted while tar read " + arguments.getLast(), e);
     }
     return archive;
   }

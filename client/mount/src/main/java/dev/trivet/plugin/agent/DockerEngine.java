@@ -1,131 +1,94 @@
 package dev.trivet.plugin.agent;
 
-import java.io.ByteArrayOutputStream;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import dev.trivet.plugin.http.UnixHttpClient;
+import dev.trivet.plugin.http.UnixHttpClient.Response;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The Docker Engine API over its unix socket: one connection per request. HTTP/1.0 is spoken
- * because the engine then answers in one piece and closes, so no chunks have to be put together.
- * Paths carry no API version: the engine takes its own newest one.
+ * The Docker Engine API. Every method throws {@link IOException} with the daemon's message if a
+ * request fails.
  */
 final class DockerEngine {
-  /** What the engine answered. */
-  record Reply(int status, String body) {
-    boolean isOk() {
-      return status >= 200 && status < 300;
-    }
+  /** Of Docker 20.10. A daemon that no longer supports it is asked in its oldest version. */
+  private static final int MINOR_VERSION = 41;
 
-    /** 404: no such container. */
-    boolean isAbsent() {
-      return status == 404;
-    }
-
-    /** 304: the container already is in the wished state. */
-    boolean isUnchanged() {
-      return status == 304;
-    }
-  }
-
-  private static final int MAX_REPLY_BYTES = 8 << 20;
   private static final String JSON = "application/json";
-  private static final byte[] NOTHING = {};
+  private static final String TAR = "application/x-tar";
+  private static final int NOT_MODIFIED = 304;
+  private static final int NOT_FOUND = 404;
 
-  private final Path socket;
-  private final Duration timeout;
+  private final UnixHttpClient client;
+
+  /** Empty until the daemon has been asked. */
+  private String prefix = "";
 
   DockerEngine(Path socket, Duration timeout) {
-    this.socket = socket;
-    this.timeout = timeout;
+    this.client = new UnixHttpClient(socket, timeout);
   }
 
-  Reply get(String path) throws IOException {
-    return request("GET", path, JSON, NOTHING);
+  Json get(String path) throws IOException {
+    return parse(path, require("GET " + path, send("GET", path, JSON, new byte[0])));
   }
 
-  Reply post(String path, String json) throws IOException {
-    return request("POST", path, JSON, json.getBytes(StandardCharsets.UTF_8));
+  /** Null if the object does not exist. */
+  @Nullable Json find(String path) throws IOException {
+    Response response = send("GET", path, JSON, new byte[0]);
+    return response.status() == NOT_FOUND ? null : parse(path, require("GET " + path, response));
   }
 
-  Reply putArchive(String path, byte[] tar) throws IOException {
-    return request("PUT", path, "application/x-tar", tar);
+  void post(String path, String json) throws IOException {
+    var _ = require("POST " + path, send("POST", path, JSON, json.getBytes(UTF_8)));
   }
 
-  Reply delete(String path) throws IOException {
-    return request("DELETE", path, JSON, NOTHING);
+  void postArchive(String path, Path tar) throws IOException {
+    var _ = require("POST " + path, client.send("POST", versioned(path), TAR, tar));
   }
 
-  private Reply request(String method, String path, String type, byte[] body) throws IOException {
-    String head =
-        "%s %s HTTP/1.0\r\nHost: docker\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n"
-            .formatted(method, path, type, body.length);
-    ByteBuffer outgoing =
-        ByteBuffer.allocate(head.length() + body.length)
-            .put(head.getBytes(StandardCharsets.US_ASCII))
-            .put(body)
-            .flip();
-    long deadline = System.nanoTime() + timeout.toNanos();
-    try (Selector selector = Selector.open();
-        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      channel.connect(UnixDomainSocketAddress.of(socket));
-      channel.configureBlocking(false);
-      SelectionKey key = channel.register(selector, SelectionKey.OP_WRITE);
-      while (outgoing.hasRemaining()) {
-        await(selector, deadline, method, path);
-        channel.write(outgoing);
-      }
-      key.interestOps(SelectionKey.OP_READ);
-      return parse(readAll(selector, channel, deadline, method, path), method, path);
+  void putArchive(String path, byte[] tar) throws IOException {
+    var _ = require("PUT " + path, send("PUT", path, TAR, tar));
+  }
+
+  void delete(String path) throws IOException {
+    var _ = require("DELETE " + path, send("DELETE", path, JSON, new byte[0]));
+  }
+
+  private Response send(String method, String path, String type, byte[] body) throws IOException {
+    return client.send(method, versioned(path), type, body);
+  }
+
+  /** The agent restarts with the daemon, so the version is asked for once. */
+  private String versioned(String path) throws IOException {
+    if (prefix.isEmpty()) {
+      Response response =
+          require("GET /version", client.send("GET", "/version", JSON, new byte[0]));
+      String oldest = parse("/version", response).text("MinAPIVersion");
+      int minor = oldest.matches("1\\.[0-9]{1,4}") ? Integer.parseInt(oldest.substring(2)) : 0;
+      prefix = "/v1." + Math.max(MINOR_VERSION, minor);
     }
+    return prefix + path;
   }
 
-  private byte[] readAll(
-      Selector selector, SocketChannel channel, long deadline, String method, String path)
-      throws IOException {
-    ByteArrayOutputStream incoming = new ByteArrayOutputStream();
-    ByteBuffer buffer = ByteBuffer.allocate(16 << 10);
-    while (true) {
-      await(selector, deadline, method, path);
-      int count = channel.read(buffer.clear());
-      if (count < 0) {
-        return incoming.toByteArray();
-      }
-      incoming.write(buffer.array(), 0, count);
-      if (incoming.size() > MAX_REPLY_BYTES) {
-        throw new IOException(
-            "%s %s: the engine's answer is above %d bytes"
-                .formatted(method, path, MAX_REPLY_BYTES));
-      }
-    }
-  }
-
-  private void await(Selector selector, long deadline, String method, String path)
-      throws IOException {
-    long leftMillis = (deadline - System.nanoTime()) / 1_000_000;
-    selector.selectedKeys().clear();
-    if (leftMillis <= 0 || selector.select(leftMillis) == 0) {
+  private static Response require(String request, Response response) throws IOException {
+    if (response.status() / 100 != 2 && response.status() != NOT_MODIFIED) {
       throw new IOException(
-          "%s %s: no answer from the engine at %s within %d s; it may have been done"
-              .formatted(method, path, socket, timeout.toSeconds()));
+          "%s: Docker responded %d %s"
+              .formatted(request, response.status(), response.body().strip()));
     }
+    return response;
   }
 
-  /** Status line, header, empty line, body. */
-  static Reply parse(byte[] bytes, String method, String path) throws IOException {
-    String text = new String(bytes, StandardCharsets.UTF_8);
-    int end = text.indexOf("\r\n\r\n");
-    if (end < 0 || !text.matches("(?s)HTTP/1\\.[01] [0-9]{3}.*")) {
-      throw new IOException(
-          "%s %s: not an HTTP answer, %d bytes".formatted(method, path, bytes.length));
+  private static Json parse(String path, Response response) throws IOException {
+    try {
+      return new Json(JsonParser.parseString(response.body()));
+    } catch (JsonParseException e) {
+      throw new IOException("GET " + path + ": the response is not JSON", e);
     }
-    return new Reply(Integer.parseInt(text.substring(9, 12)), text.substring(end + 4));
   }
 }

@@ -29,9 +29,17 @@ record DriverContainer(String image, String endpoints, Access access) {
    */
   static final int STOP_SECONDS = VolumePlugin.STOP_SECONDS;
 
-  private static final String PLUGINS = "/run/docker/plugins";
-  private static final String MOUNTS = "/var/lib/docker-plugins";
+  static final String PLUGINS = "/run/docker/plugins";
+  static final String MOUNTS = "/var/lib/docker-plugins";
+
+  /** Its value is a checksum of the container's settings. */
   private static final String LABEL = "dev.trivet.driver";
+
+  /** Marks a driver that can hand its mounts to the next one. */
+  private static final String HANDOVER_LABEL = "dev.trivet.handover";
+
+  /** The image's entry point derives the JVM's sizes from this. */
+  private static final long MEMORY_BYTES = 384L << 20;
 
   DriverContainer {
     if (image.isBlank()) {
@@ -50,6 +58,7 @@ record DriverContainer(String image, String endpoints, Access access) {
   private List<String> command() {
     return List.of(
         "volume-plugin",
+        "--take-over",
         "--endpoints",
         endpoints,
         "--socket",
@@ -58,38 +67,46 @@ record DriverContainer(String image, String endpoints, Access access) {
         MOUNTS + "/" + DRIVER);
   }
 
-  /** The body of the engine's request "create a container". */
+  /** The body of the request that creates the container. */
   String createBody() {
-    return "{%s,\"Labels\":{%s}}".formatted(settings(), label());
+    return "{%s,\"Labels\":{\"%s\":\"%s\",\"%s\":\"1\"}}"
+        .formatted(settings(), LABEL, label(), HANDOVER_LABEL);
   }
 
-  /**
-   * Text that the engine's description of a container holds if that container was made from these
-   * very settings.
-   */
+  /** Whether an inspected container was made from these settings. */
+  boolean describes(Json container) {
+    return container.text("Config", "Labels", LABEL).equals(label());
+  }
+
+  static boolean canHandOver(Json container) {
+    return container.text("Config", "Labels", HANDOVER_LABEL).equals("1");
+  }
+
   String label() {
     CRC32C sum = new CRC32C();
     sum.update(settings().getBytes(StandardCharsets.UTF_8));
     access.addFilesTo(sum);
-    return "\"%s\":\"%08x\"".formatted(LABEL, sum.getValue());
+    return "%08x".formatted(sum.getValue());
   }
 
   /**
-   * The host's PID namespace lets a mount tell a killed caller from one that only got a signal.
-   * Without it, any signal would fail a call that waits for the cluster.
+   * The host's PID namespace lets a mount tell a killed caller from one that only got a signal, and
+   * shows which containers have a mount. The tmpfs takes the place of the image's anonymous volume,
+   * for which Docker would first ask this very driver.
    */
   private String settings() {
     return """
-        "Image":%s,"Cmd":[%s],"Env":[%s],"StopTimeout":%d,"HostConfig":{"NetworkMode":"host","PidMode":"host","CapAdd":["SYS_ADMIN"],\
-        "SecurityOpt":["apparmor=unconfined"],"RestartPolicy":{"Name":"unless-stopped"},\
+        "Image":%s,"Cmd":[%s],"Env":[%s],"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
+        "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN"],\
+        "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
-        "Binds":["%s:%s","%s:%s:rshared"]}"""
+        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared"]}"""
         .formatted(
             quote(image),
             quote(command()),
             quote(access.variables()),
             STOP_SECONDS,
-            768L << 20,
+            MEMORY_BYTES,
             PLUGINS,
             PLUGINS,
             MOUNTS,

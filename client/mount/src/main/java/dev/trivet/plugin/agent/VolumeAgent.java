@@ -3,18 +3,10 @@ package dev.trivet.plugin.agent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * Looks every few seconds that the driver's container exists, is made from the present settings and
- * runs, and that the engine has told the swarm of the driver. Swarm places tasks with a volume only
- * on servers that announced its driver, and an engine announces one that it found by its socket
- * only after it was used once: listing the volumes does that.
- *
- * <p>A container with other settings is replaced, and as its mounts end with it, only when no
- * container on this server uses a volume. When the agent itself ends, the driver goes on, so that
- * an update of the agent's service disturbs nobody.
+ * Checks every few seconds that the driver and its keeper run, that the swarm knows of the driver,
+ * and that no container is on a dead mount. When the agent itself ends, the driver goes on.
  *
  * <p>Usage: {@code VolumeAgent ENDPOINTS}. The driver's image is the agent's own.
  */
@@ -25,34 +17,40 @@ public final class VolumeAgent {
   private static final Duration REQUEST_TIMEOUT =
       Duration.ofSeconds(DriverContainer.STOP_SECONDS + 30);
 
-  private static final Duration PAUSE = Duration.ofSeconds(3);
+  /** A stopped driver is noticed this soon, because its mounts' sessions are running out. */
+  private static final Duration TICK = Duration.ofMillis(500);
 
-  /** Asks the driver alone, so that a warning is of it. */
-  private static final String VOLUMES =
-      "/volumes?filters=%7B%22driver%22:%5B%22" + DriverContainer.DRIVER + "%22%5D%7D";
-
-  private static final Pattern VOLUME_DRIVERS = Pattern.compile("\"Volume\":\\[([^\\]]*)\\]");
-  private static final Pattern IMAGE_ID = Pattern.compile("\"Image\":\"(sha256:[0-9a-f]{64})\"");
-
-  private static final String OLDER =
-      ", but with older settings: it is replaced once no container here uses a volume"
-          + " (drain this server, then make it active again)";
+  private static final int TICKS_PER_ROUND = 8;
 
   private final DockerEngine engine;
   private final String ownContainer;
   private final String endpoints;
   private final Access access;
-  private String lastSaid = "";
+  private final DriverSupervisor driver;
+  private final KeeperPlugin keeper;
+  private final VolumeUsers users;
+  private String lastMessage = "";
+
+  /** Whether the last round found nothing to do. */
+  private boolean isSettled;
 
   /**
    * @param ownContainer the name or id of the container that this agent runs in
    * @param endpoints client addresses of the nodes, HOST:PORT, separated by commas
    */
-  VolumeAgent(DockerEngine engine, String ownContainer, String endpoints, Access access) {
+  VolumeAgent(
+      DockerEngine engine,
+      String ownContainer,
+      String endpoints,
+      Access access,
+      KeeperPlugin.Packer packer) {
     this.engine = engine;
     this.ownContainer = ownContainer;
     this.endpoints = endpoints;
     this.access = access;
+    this.driver = new DriverSupervisor(engine, this::log);
+    this.keeper = new KeeperPlugin(engine, packer, this::log);
+    this.users = new VolumeUsers(engine, this::log);
   }
 
   /**
@@ -70,143 +68,97 @@ public final class VolumeAgent {
     VolumeAgent agent =
         new VolumeAgent(
             new DockerEngine(SOCKET, REQUEST_TIMEOUT),
-            // The engine calls a container's host by the container's id, unless it is told another.
+            // A container's host name is its id, unless it is given another.
             System.getenv().getOrDefault("HOSTNAME", ""),
             arguments[0],
-            Access.given(System.getenv(), Path.of("/")));
+            Access.given(System.getenv(), Path.of("/")),
+            KeeperFiles::pack);
     while (true) {
       agent.look();
-      Thread.sleep(PAUSE);
+      agent.pause();
     }
   }
 
-  /** One round. A failed one is reported and tried again: engines restart. */
+  private void pause() throws InterruptedException {
+    try {
+      for (int tick = 0; tick < (isSettled ? TICKS_PER_ROUND : 2); tick++) {
+        Thread.sleep(TICK);
+        if (!driver.isRunning()) {
+          return;
+        }
+      }
+    } catch (IOException _) {
+      // The next round reports it.
+    }
+  }
+
+  /** One round. A failed one is reported and tried again: daemons restart. */
   void look() {
+    isSettled = false;
     try {
       DriverContainer wanted = new DriverContainer(ownImage(), endpoints, access);
-      String age = keepRunning(wanted) ? "" : OLDER;
-      say(
-          (isAnnounced() ? "the driver runs and is announced" : "the driver is not responding yet")
-              + age);
+      DriverSupervisor.State state = driver.reconcile(wanted, keeper.isRunning());
+      // Docker holds up every use of volumes while it waits for a driver that is not listening.
+      if (state == DriverSupervisor.State.STARTING || !isAnnounced()) {
+        log("the driver is not responding yet");
+        return;
+      }
+      users.check();
+      keeper.install();
+      log("the driver runs and is announced" + remark(state));
+      isSettled = state != DriverSupervisor.State.HANDING_OVER && !users.hasSuspects();
     } catch (IOException e) {
-      say("will try again: " + e.getMessage());
+      log("will try again: " + e.getMessage());
     }
   }
 
+  private static String remark(DriverSupervisor.State state) {
+    return switch (state) {
+      case CURRENT, STARTING -> "";
+      case HANDING_OVER ->
+          ", but with older settings until the new one takes over (see: docker logs "
+              + DriverContainer.NAME
+              + ")";
+      case OUTDATED ->
+          ", but with older settings: it is replaced once no container here uses a volume"
+              + " (drain this server, then make it active again)";
+    };
+  }
+
   /**
-   * The image that this agent runs, by its id. A swarm pulls an image from a registry by its digest
-   * and leaves no name by which the engine would find it.
+   * The id of the image that this agent runs. A swarm pulls an image from a registry by its digest,
+   * and leaves no name by which Docker would find it.
    */
   private String ownImage() throws IOException {
-    DockerEngine.Reply own = engine.get("/containers/" + ownContainer + "/json");
-    require(own, "look at the agent's own container '" + ownContainer + "'");
-    Matcher image = IMAGE_ID.matcher(own.body());
-    if (!image.find()) {
-      throw new IOException("the engine names no image of container " + ownContainer);
+    String image = engine.get("/containers/" + ownContainer + "/json").text("Image");
+    if (image.isEmpty()) {
+      throw new IOException("Docker names no image of container " + ownContainer);
     }
-    return image.group(1);
+    return image;
   }
 
   /**
-   * Sees to it that the driver runs.
-   *
-   * @return false if it runs with other settings, and cannot be replaced as its volumes are in use
+   * Swarm places a task only on servers that have announced its volume driver. Docker announces one
+   * only after its first use, such as a listing of the volumes.
    */
-  private boolean keepRunning(DriverContainer wanted) throws IOException {
-    DockerEngine.Reply found = engine.get("/containers/" + DriverContainer.NAME + "/json");
-    boolean isRunning = found.isOk() && found.body().contains("\"Running\":true");
-    // One that falls over again and again serves nobody.
-    boolean isSteady = isRunning && !found.body().contains("\"Restarting\":true");
-    if (found.isOk() && !found.body().contains(wanted.label())) {
-      if (isSteady && areVolumesInUse()) {
-        return false;
-      }
-      say("replacing the driver: its settings changed");
-      require(
-          engine.post(
-              "/containers/%s/stop?t=%d"
-                  .formatted(DriverContainer.NAME, DriverContainer.STOP_SECONDS),
-              ""),
-          "stop the old driver");
-      require(
-          engine.delete("/containers/" + DriverContainer.NAME + "?force=1"),
-          "remove the old driver");
-    } else if (isRunning) {
-      return true;
-    }
-    if (!found.isOk() || !found.body().contains(wanted.label())) {
-      if (!found.isOk() && !found.isAbsent()) {
-        require(found, "look at the driver");
-      }
-      require(
-          engine.post("/containers/create?name=" + DriverContainer.NAME, wanted.createBody()),
-          "create the driver");
-    }
-    giveSecrets();
-    require(engine.post("/containers/" + DriverContainer.NAME + "/start", ""), "start the driver");
-    return true;
-  }
-
-  /**
-   * Whether a container on this server uses a volume of the driver: one that runs, or one that is
-   * just being started. Of that only the driver knows, which has mounted its volumes; a container
-   * that was created and no more has none.
-   */
-  private boolean areVolumesInUse() throws IOException {
-    DockerEngine.Reply running = engine.get("/containers/json");
-    require(running, "list the containers");
-    if (running.body().contains("\"Driver\":\"" + DriverContainer.DRIVER + '"')) {
-      return true;
-    }
-    DockerEngine.Reply volumes = engine.get(VOLUMES);
-    require(volumes, "list the driver's volumes");
-    // A driver that cannot answer, as its settings have become wrong, must not stay for that: the
-    // engine then warns, and tells what it remembers.
-    return volumes.body().contains("\"Warnings\":null")
-        && volumes.body().contains("\"Mountpoint\":\"/");
-  }
-
-  /**
-   * Before each start, since a container may have been created and no more. What is written into it
-   * then goes to its own layer.
-   */
-  private void giveSecrets() throws IOException {
-    if (!access.files().isEmpty()) {
-      require(
-          engine.putArchive(
-              "/containers/" + DriverContainer.NAME + "/archive?path=/",
-              Archive.of(Path.of("/"), Access.FOLDER)),
-          "give the driver its secrets");
-    }
-  }
-
-  /** Whether the engine knows the driver; if not, makes it look. */
   private boolean isAnnounced() throws IOException {
-    if (knowsDriver(engine.get("/info").body())) {
+    if (knowsDriver(engine.get("/info"))) {
       return true;
     }
-    require(engine.get("/volumes"), "list the volumes");
-    return knowsDriver(engine.get("/info").body());
+    var _ = engine.get("/volumes");
+    return knowsDriver(engine.get("/info"));
   }
 
-  /** Whether the engine's description of itself names the driver among those for volumes. */
-  static boolean knowsDriver(String info) {
-    Matcher drivers = VOLUME_DRIVERS.matcher(info);
-    return drivers.find() && drivers.group(1).contains('"' + DriverContainer.DRIVER + '"');
+  static boolean knowsDriver(Json info) {
+    return info.list("Plugins", "Volume").stream()
+        .anyMatch(name -> name.text().equals(DriverContainer.DRIVER));
   }
 
-  private static void require(DockerEngine.Reply reply, String what) throws IOException {
-    if (!reply.isOk() && !reply.isUnchanged()) {
-      throw new IOException(
-          "%s: the engine answered %d %s".formatted(what, reply.status(), reply.body().strip()));
-    }
-  }
-
-  /** Only news are printed: a round that found what the last one found says nothing. */
-  private void say(String text) {
-    if (!text.equals(lastSaid)) {
+  /** A message that repeats the last one is not printed. */
+  private void log(String text) {
+    if (!text.equals(lastMessage)) {
       System.out.println("volume-agent: " + text);
-      lastSaid = text;
+      lastMessage = text;
     }
   }
 }

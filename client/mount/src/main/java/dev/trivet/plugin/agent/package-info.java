@@ -2,10 +2,11 @@
  * Keeps the Docker volume driver running on one server of a swarm. A swarm service cannot open
  * /dev/fuse, so a global service runs this agent, which starts the driver as a plain container.
  *
- * <p>Start reading at {@code VolumeAgent}. {@code DriverContainer} describes the container, {@code
- * Access} passes it certificates and credentials, and {@code DockerEngine} is the client for the
- * daemon's socket. The agent is single-threaded and stateless, and never contacts Trivet's nodes.
- * Access to the socket amounts to root on the server, so the agent opens no port.
+ * <p>Start reading at {@code VolumeAgent}. {@code DriverSupervisor} runs and replaces the driver,
+ * which {@code DriverContainer} describes and {@code Access} gives its credentials. {@code
+ * KeeperPlugin} installs the keeper, and {@code VolumeUsers} restarts containers on dead mounts.
+ * The agent is single-threaded, stores nothing, and never contacts Trivet's nodes. Access to the
+ * socket amounts to root on the server, so the agent opens no port.
  */
 @NullMarked
 package dev.trivet.plugin.agent;

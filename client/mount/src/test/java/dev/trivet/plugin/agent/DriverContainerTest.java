@@ -3,6 +3,7 @@ package dev.trivet.plugin.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
@@ -90,9 +91,11 @@ final class DriverContainerTest {
 
   @Test
   void onlyADriverForVolumesCountsAsAnnounced() {
-    assertThat(VolumeAgent.knowsDriver("{\"Plugins\":{\"Volume\":[\"local\",\"trivet\"]}}"))
-        .isTrue();
-    assertThat(VolumeAgent.knowsDriver("{\"Plugins\":{\"Volume\":[\"local\"]},\"X\":[\"trivet\"]}"))
-        .isFalse();
+    assertThat(knowsDriver("{Plugins:{Volume:[local,trivet]}}")).isTrue();
+    assertThat(knowsDriver("{Plugins:{Volume:[local]},X:[trivet]}")).isFalse();
+  }
+
+  private static boolean knowsDriver(String info) {
+    return VolumeAgent.knowsDriver(new Json(JsonParser.parseString(info)));
   }
 }

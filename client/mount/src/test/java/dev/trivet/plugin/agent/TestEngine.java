@@ -27,6 +27,7 @@ final class TestEngine implements AutoCloseable {
   private final List<String> asked = new CopyOnWriteArrayList<>();
 
   TestEngine(Path socket) throws IOException {
+    tells("/version", "{\"MinAPIVersion\":\"1.44\"}");
     server.bind(UnixDomainSocketAddress.of(socket));
     Thread.ofVirtual().start(this::serve);
   }
@@ -67,6 +68,10 @@ final class TestEngine implements AutoCloseable {
       body.append((char) reader.read());
     }
     String path = request.get(1);
+    if (!path.equals("/version")) {
+      // Like a daemon that no longer supports Docker 20.10's version.
+      path = path.startsWith("/v1.44/") ? path.substring("/v1.44".length()) : "unversioned";
+    }
     boolean isQuestion = request.getFirst().equals("GET");
     if (!isQuestion) {
       asked.add(request.getFirst() + " " + path + " " + body);

@@ -3,15 +3,21 @@ package dev.trivet.plugin.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class VolumeAgentTest {
   private static final String DRIVER = "/containers/trivet-volume-driver";
+  private static final String KEEPER = "/plugins/trivet-keeper/json";
   private static final String IMAGE = "sha256:" + "0a".repeat(32);
   private static final String IN_USE =
       "[{\"Mounts\":[{\"Type\":\"volume\",\"Name\":\"v\",\"Driver\":\"trivet\"}]}]";
@@ -38,7 +44,11 @@ final class VolumeAgentTest {
     engine.tells("/info", "{\"Plugins\":{\"Volume\":[\"local\",\"trivet\"]}}");
     agent =
         new VolumeAgent(
-            new DockerEngine(socket, Duration.ofMinutes(1)), "own", "n1:2379", Access.free());
+            new DockerEngine(socket, Duration.ofMinutes(1)),
+            "own",
+            "n1:2379",
+            Access.free(),
+            config -> Files.writeString(folder.resolve("plugin.tar"), config));
   }
 
   @AfterEach
@@ -58,17 +68,118 @@ final class VolumeAgentTest {
   }
 
   @Test
+  void aDriverThatCanHandOverKeepsServingBesideItsSuccessor() {
+    engine.tells(KEEPER, "{Enabled:true,Config:{Description:older}}");
+    engine.tells("/containers/json", IN_USE);
+    engine.tells(
+        DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
+
+    agent.look();
+
+    assertThat(changes())
+        .containsExactly(
+            "POST " + DRIVER + "/update",
+            "POST " + DRIVER + "/rename?name=trivet-volume-driver-previous",
+            "POST /containers/create?name=trivet-volume-driver",
+            "POST " + DRIVER + "/start",
+            "DELETE /plugins/trivet-keeper?force=1",
+            "POST /plugins/create?name=trivet-keeper",
+            "POST /plugins/trivet-keeper/enable?timeout=0");
+  }
+
+  @Test
+  void aSuccessorThatNeverTookOverIsReplacedAndTheServingDriverStays() {
+    engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
+    engine.tells(
+        DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
+    engine.tells("/containers/json", IN_USE);
+
+    agent.look();
+
+    assertThat(changes())
+        .contains("DELETE " + DRIVER + "?force=1&v=1")
+        .noneMatch(each -> each.contains("previous"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'{mounted_here_at:\"\"}', '{}', POST /containers/c/restart?t=0",
+    "'{mounted_here_at:\"2030-01-01T00:00:02Z\"}', '{com.docker.swarm.task.id:t}', POST /containers/c/kill",
+    "'{mounted_here_at:\"2030-01-01T00:00:00Z\"}', '{}', ''",
+    "'{}', '{}', ''"
+  })
+  void aContainerIsRestartedOnlyIfItsMountIsDeadTwice(String status, String labels, String action)
+      throws IOException {
+    tellOfContainer(labels, "{}", status);
+    VolumeUsers users = new VolumeUsers(docker(), _ -> {});
+
+    users.check();
+    assertThat(changes()).isEmpty();
+    users.check();
+
+    assertThat(String.join("", changes())).isEqualTo(action);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'{quota:2k}', quota of 1024 bytes",
+    "'{qouta:1k}', qouta",
+    "'{shared:yes}', shared=false",
+    "'{size:1k}', ''"
+  })
+  void optionsThatAnExistingVolumeLacksAreReportedOnce(String options, String warning)
+      throws IOException {
+    tellOfContainer(
+        "{}", options, "{quota_bytes:1024,durability:fsync,shared:false,ro:false,suid:false}");
+    List<String> log = new ArrayList<>();
+    VolumeUsers users = new VolumeUsers(docker(), log::add);
+
+    users.check();
+    users.check();
+
+    assertThat(log).hasSize(warning.isEmpty() ? 0 : 1).allMatch(line -> line.contains(warning));
+  }
+
+  private void tellOfContainer(String labels, String options, String status) {
+    String mounts = "Id:c,Mounts:[{Name:v,Driver:trivet}]";
+    engine.tells("/containers/json", "[{" + mounts + "}]");
+    engine.tells(
+        "/containers/c/json",
+        """
+        {%s,State:{Running:true,StartedAt:"2030-01-01T00:00:01.123456789Z"},Config:{Labels:%s},
+         HostConfig:{Mounts:[{Source:v,VolumeOptions:{DriverConfig:{Options:%s}}}]}}
+        """
+            .formatted(mounts, labels, options));
+    engine.tells("/volumes/v", "{Name:v,Status:" + status + "}");
+  }
+
+  private DockerEngine docker() {
+    return new DockerEngine(folder.resolve("docker.sock"), Duration.ofMinutes(1));
+  }
+
+  private List<String> containerChanges() {
+    return changes().stream().filter(each -> each.contains(" /containers/")).toList();
+  }
+
+  /** The requests that change something, without their bodies. */
+  private List<String> changes() {
+    return engine.asked().stream()
+        .map(each -> each.replaceFirst("(?s)(\\S+ \\S+) .*", "$1"))
+        .toList();
+  }
+
+  @Test
   void aDriverWithOtherSettingsIsReplacedOnceNoContainerUsesAVolume() {
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":true,\"Restarting\":false}}");
     engine.tells("/containers/json", IN_USE);
     agent.look();
-    assertThat(engine.asked()).isEmpty();
+    assertThat(containerChanges()).isEmpty();
 
     engine.tells("/containers/json", "[{\"Mounts\":[{\"Type\":\"volume\",\"Driver\":\"local\"}]}]");
     agent.look();
 
-    assertThat(engine.asked()).hasSize(4);
-    assertThat(engine.asked().getFirst()).startsWith("POST " + DRIVER + "/stop?t=");
+    assertThat(containerChanges()).hasSize(4);
+    assertThat(containerChanges().getFirst()).startsWith("POST " + DRIVER + "/stop?t=");
   }
 
   @Test
@@ -79,7 +190,7 @@ final class VolumeAgentTest {
 
     agent.look();
 
-    assertThat(engine.asked()).isEmpty();
+    assertThat(containerChanges()).isEmpty();
   }
 
   @Test

@@ -1,0 +1,109 @@
+package dev.trivet.plugin.agent;
+
+import dev.trivet.plugin.keeper.Keeper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Installs the keeper as a managed plugin, the only kind of program that Docker starts before it
+ * restores volumes and containers. It is no volume driver itself, so no volume depends on it and it
+ * can be replaced or removed at any time.
+ */
+final class KeeperPlugin {
+  static final String NAME = "trivet-keeper";
+
+  /** An installed keeper is replaced when this changes, not with every new image. */
+  private static final String DESCRIPTION = "Keeps Trivet's mounts across driver restarts, v1";
+
+  private static final String PLUGIN = "/plugins/" + NAME;
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(2);
+
+  /** Packs the plugin. */
+  interface Packer {
+    /** Returns a tar file with {@code config.json} and {@code rootfs}, which the caller deletes. */
+    Path pack(String config) throws IOException;
+  }
+
+  private final DockerEngine engine;
+  private final Packer packer;
+  private final Consumer<String> log;
+  private long nextAttemptNanos = System.nanoTime();
+
+  KeeperPlugin(DockerEngine engine, Packer packer, Consumer<String> log) {
+    this.engine = engine;
+    this.packer = packer;
+    this.log = log;
+  }
+
+  /** Whether a keeper of any version is running. */
+  boolean isRunning() throws IOException {
+    Json found = engine.find(PLUGIN + "/json");
+    return found != null && found.isTrue("Enabled");
+  }
+
+  /**
+   * Installs, replaces or enables the plugin as needed. The driver must be running: it has made the
+   * plugin's directories, and gives a new keeper its descriptors. It also works without a keeper,
+   * so a failure is only reported.
+   */
+  void install() {
+    if (System.nanoTime() - nextAttemptNanos < 0) {
+      return;
+    }
+    try {
+      Json found = engine.find(PLUGIN + "/json");
+      if (found != null && !found.text("Config", "Description").equals(DESCRIPTION)) {
+        engine.delete(PLUGIN + "?force=1");
+        found = null;
+      }
+      if (found == null) {
+        log.accept("installing the plugin " + NAME);
+        create();
+      }
+      if (found == null || !found.isTrue("Enabled")) {
+        engine.post(PLUGIN + "/enable?timeout=0", "");
+      }
+    } catch (IOException e) {
+      nextAttemptNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
+      log.accept(
+          "WARNING: failed to install the plugin %s, so mounts end with the driver: %s"
+              .formatted(NAME, e.getMessage()));
+    }
+  }
+
+  private void create() throws IOException {
+    Path tar = packer.pack(config());
+    try {
+      engine.postArchive("/plugins/create?name=" + NAME, tar);
+    } finally {
+      Files.deleteIfExists(tar);
+    }
+  }
+
+  /** The binds are private and not recursive, so the plugin never holds a copy of a mount. */
+  private static String config() {
+    return """
+        {"description":"%s","documentation":"docs/reference/docker-driver.md",
+         "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
+         "network":{"type":"none"},
+         "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-XX:TieredStopAtLevel=1",
+          "-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
+          "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
+         "mounts":[
+          {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
+          {"source":"%s","destination":"/mounts","type":"bind","options":["bind","rprivate","ro"]}]}
+        """
+        .formatted(
+            DESCRIPTION,
+            KeeperFiles.JAVA,
+            KeeperFiles.JAR,
+            Keeper.class.getName(),
+            DriverContainer.DRIVER,
+            DriverContainer.DRIVER,
+            DriverContainer.PLUGINS,
+            DriverContainer.MOUNTS);
+  }
+}
