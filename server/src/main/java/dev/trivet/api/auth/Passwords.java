@@ -3,6 +3,7 @@ package dev.trivet.api.auth;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.HashedPassword;
+import io.grpc.Context;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
@@ -106,7 +107,16 @@ public final class Passwords implements AutoCloseable {
 
   private <T> CompletableFuture<T> slowly(Supplier<T> work) {
     CompletableFuture<Void> start = new CompletableFuture<>();
-    CompletableFuture<T> result = start.thenApply(_ -> work.get());
+    Context caller = Context.current();
+    CompletableFuture<T> result =
+        start.thenApply(
+            _ -> {
+              // Otherwise clients that time out and retry would keep the queue full for good.
+              if (caller.isCancelled()) {
+                throw ErrorCode.DEADLINE_EXCEEDED.exception("the caller has stopped waiting");
+              }
+              return work.get();
+            });
     CompletableFuture<Void> dropped = waiting.add(ClientAddress.current(), start);
     if (dropped != null) {
       dropped.completeExceptionally(

@@ -43,6 +43,18 @@ final class PasswordsTest {
   }
 
   @Test
+  void thePasswordOfACallerThatHasGoneIsNotHashed() throws Exception {
+    try (Passwords passwords = new Passwords();
+        Context.CancellableContext call = from("192.0.2.1").withCancellation()) {
+      call.cancel(null);
+
+      CompletableFuture<Boolean> login = call.call(() -> passwords.isRight("any", null));
+
+      assertThatThrownBy(() -> Calls.await(login)).hasMessageContaining("stopped waiting");
+    }
+  }
+
+  @Test
   void sourcesTakeTurnsAndTheLongestLosesItsNewestItem() {
     FairQueue<String> queue = new FairQueue<>(3);
     List.of("a1", "a2", "a3").forEach(item -> assertThat(queue.add("a", item)).isNull());
