@@ -19,7 +19,8 @@ final class KeeperPlugin {
   private static final String DESCRIPTION = "Keeps Trivet's mounts across driver restarts, v1";
 
   private static final String PLUGIN = "/plugins/" + NAME;
-  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(2);
+  private static final Duration FIRST_BACKOFF = Duration.ofSeconds(5);
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
 
   /** Packs the plugin. */
   interface Packer {
@@ -30,6 +31,7 @@ final class KeeperPlugin {
   private final DockerEngine engine;
   private final Packer packer;
   private final Consumer<String> log;
+  private long backoffNanos = FIRST_BACKOFF.toNanos();
   private long nextAttemptNanos = System.nanoTime();
 
   KeeperPlugin(DockerEngine engine, Packer packer, Consumer<String> log) {
@@ -66,8 +68,10 @@ final class KeeperPlugin {
       if (found == null || !found.isTrue("Enabled")) {
         engine.post(PLUGIN + "/enable?timeout=0", "");
       }
+      backoffNanos = FIRST_BACKOFF.toNanos();
     } catch (IOException e) {
-      nextAttemptNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
+      nextAttemptNanos = System.nanoTime() + backoffNanos;
+      backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
       log.accept(
           "WARNING: failed to install the plugin %s, so mounts end with the driver: %s"
               .formatted(NAME, e.getMessage()));

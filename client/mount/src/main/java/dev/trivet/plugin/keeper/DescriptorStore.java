@@ -48,7 +48,9 @@ final class DescriptorStore {
   }
 
   /** Replaces a socket that an earlier keeper has left. */
-  static DescriptorStore listen(Path socket) throws IOException {
+  static DescriptorStore listen(DriverPaths paths) throws IOException {
+    paths.createStateDirectory();
+    Path socket = paths.keeperSocket();
     if (isServed(socket)) {
       throw new IOException("another keeper is listening on " + socket);
     }

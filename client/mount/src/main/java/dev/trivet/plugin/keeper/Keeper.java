@@ -18,22 +18,22 @@ public final class Keeper {
    *     that this plugin has started
    */
   public static void main(String[] arguments) throws IOException {
-    run(
-        new DriverPaths(Path.of(arguments[0]), Path.of(arguments[1])),
-        () -> acceptDocker(Path.of(arguments[2])));
-  }
-
-  /** Called once the keeper serves. */
-  public interface Listener {
-    void started() throws IOException;
-  }
-
-  /** Serves for ever. */
-  public static void run(DriverPaths paths, Listener listener) throws IOException {
-    paths.createStateDirectory();
-    DescriptorStore store = DescriptorStore.listen(paths.keeperSocket());
+    DriverPaths paths = new DriverPaths(Path.of(arguments[0]), Path.of(arguments[1]));
     StandIn.startUnlessServed(paths);
-    listener.started();
+    // Docker waits only ten seconds for this, so the slow binding of native calls comes after it.
+    acceptDocker(Path.of(arguments[2]));
+    DescriptorStore.listen(paths).serve();
+  }
+
+  /**
+   * Serves for ever, as a process of the host.
+   *
+   * @param started called once drivers can connect
+   */
+  public static void run(DriverPaths paths, Runnable started) throws IOException {
+    DescriptorStore store = DescriptorStore.listen(paths);
+    StandIn.startUnlessServed(paths);
+    started.run();
     store.serve();
   }
 
