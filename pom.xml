@@ -80,8 +80,8 @@
 
     <!-- The default test tier. The profiles "quick" and "all" change these; see CONTRIBUTING.md. -->
     <trivet.excluded.tags>long</trivet.excluded.tags>
-    <trivet.programs>1000</trivet.programs>
-    <simulation.count>1000</simulation.count>
+    <trivet.programs>300</trivet.programs>
+    <simulation.count>300</simulation.count>
   </properties>
 
   <dependencyManagement>

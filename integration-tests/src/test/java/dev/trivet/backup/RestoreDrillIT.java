@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Backs up three nodes under PostgreSQL and pgbench to a directory and to S3, destroys them, and
  * restores. A backup, a prune, a restore and two leaders are killed halfway.
  */
-@Tag("long")
 @Tag("exclusive")
 @Timeout(1500)
 final class RestoreDrillIT {
