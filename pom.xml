@@ -55,6 +55,8 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Comes with protobuf-java-util; named since reports are written with it. -->
     <gson.version>2.14.0</gson.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <!-- Build and test. -->
@@ -262,6 +264,16 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-compress</artifactId>
         <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

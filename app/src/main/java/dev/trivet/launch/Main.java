@@ -1,6 +1,7 @@
 package dev.trivet.launch;
 
 import dev.trivet.cli.Cli;
+import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.demo.DemoCommand;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.store.NativeLibrary;
@@ -25,7 +26,7 @@ public final class Main {
       CompilerPriority.lower();
     }
     // A node does not wait for thirty other commands to be looked through.
-    CommandLine commands = isServe ? serveAlone() : all();
+    CommandLine commands = isServe ? serveAlone() : forCommand(Cli.commandName(arguments));
     System.exit(Cli.execute(commands, arguments, Main::all));
   }
 
@@ -34,6 +35,21 @@ public final class Main {
   }
 
   static CommandLine all() {
+    return withSwarm(withoutSwarm());
+  }
+
+  /** Other commands start without loading the swarm commands. Help and completion list them. */
+  private static CommandLine forCommand(String name) {
+    CommandLine commands = withoutSwarm();
+    boolean isOther = commands.getSubcommands().containsKey(name) && !name.equals("completion");
+    return isOther ? commands : withSwarm(commands);
+  }
+
+  private static CommandLine withSwarm(CommandLine commands) {
+    return Cli.add(commands, new SwarmCommand());
+  }
+
+  private static CommandLine withoutSwarm() {
     List<Object> more = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
     more.addAll(LauncherCommands.all());
     return Cli.addBelow(Cli.commandLineWith(more), "cluster", new RecoverCommand());

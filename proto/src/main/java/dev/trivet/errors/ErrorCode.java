@@ -212,6 +212,14 @@ public enum ErrorCode {
       Errno.EIO,
       1,
       "check --repo, its permissions and free space, and the S3 endpoint and access key"),
+  DOCKER_FAILED(
+      Status.Code.FAILED_PRECONDITION,
+      "a request to a Docker daemon failed",
+      "InternalError",
+      500,
+      Errno.EIO,
+      1,
+      "fix the cause and run the command again; it continues where it stopped"),
   REQUEST_TOO_LARGE(
       Status.Code.INVALID_ARGUMENT,
       "etcdserver: request is too large",

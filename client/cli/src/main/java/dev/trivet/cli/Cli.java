@@ -75,6 +75,11 @@ public final class Cli {
     return configure(root);
   }
 
+  /** Adds a command to the root. */
+  public static CommandLine add(CommandLine root, Object command) {
+    return configure(root.addSubcommand(command));
+  }
+
   /** Adds a subcommand to one of the root's commands. */
   public static CommandLine addBelow(CommandLine root, String parent, Object command) {
     Objects.requireNonNull(root.getSubcommands().get(parent), parent).addSubcommand(command);

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The options that name the user and the password. */
-final class LoginOptions {
+public final class LoginOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
@@ -42,7 +42,7 @@ final class LoginOptions {
   }
 
   /** Hands the user's name and password over, if there is a user. Throws what apply does. */
-  void whenGiven(BiConsumer<String, String> login) {
+  public void whenGiven(BiConsumer<String, String> login) {
     String given = user;
     if (given == null) {
       // A password by itself may be set for other commands, and says nothing.

@@ -1,0 +1,19 @@
+package dev.trivet.cli.swarm;
+
+import picocli.CommandLine.Command;
+
+/** {@code trivet swarm}. */
+@Command(
+    name = "swarm",
+    description = "Install and operate Trivet on a Docker swarm.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      SwarmInstallCommand.class,
+      SwarmStatusCommand.class,
+      SwarmUpgradeCommand.class,
+      SwarmReplaceCommand.class,
+      SwarmRotateCommand.class,
+      SwarmUninstallCommand.class
+    },
+    footer = "Each command can be interrupted and run again, on any manager.")
+public final class SwarmCommand {}

@@ -1,0 +1,57 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.ServerReplacement;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.docker.Json;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "replace-server",
+    description =
+        "Start a node whose server or disk is lost on a new one, and copy the data to it.",
+    footer = {
+      "",
+      "Removes the lost server from the swarm and adds the new one. The other two nodes must be healthy.",
+      "Example: trivet swarm replace-server n2 10.0.0.4"
+    })
+final class SwarmReplaceCommand implements Callable<Integer> {
+  @Parameters(index = "0", paramLabel = "NODE", description = "n1, n2 or n3.")
+  private String node = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "SERVER",
+      description =
+          "The new server's address, or its host name in the swarm (default: the node's present address).")
+  private String server = "";
+
+  @Option(names = "--ca-key", paramLabel = "FILE", description = SwarmRotateCommand.CA_KEY)
+  private @Nullable Path caKey;
+
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      String endpoints = new ServerReplacement(session, node).run(server, caKey);
+      List<String> each = List.of(endpoints.split(",", -1));
+      output.show(
+          () -> SwarmOptions.message(Json.object().put("endpoints", each)),
+          () -> each,
+          () -> output.line("the cluster is healthy; its endpoints are " + endpoints));
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.CertificateRotation;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.docker.Json;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "rotate-certs",
+    description = "Give the nodes a new certificate and key, one node at a time.",
+    footer = {
+      "",
+      "The CA stays the same, so clients and mounted volumes keep working.",
+      "Example: trivet swarm rotate-certs --cert-name s3.example.com"
+    })
+final class SwarmRotateCommand implements Callable<Integer> {
+  static final String CA_KEY = "The CA's private key (PEM), if you made the certificates yourself.";
+
+  @Option(
+      names = "--cert-name",
+      paramLabel = "NAME",
+      description = "Add a DNS name or address to the certificate.")
+  private List<String> names = List.of();
+
+  @Option(names = "--ca-key", paramLabel = "FILE", description = CA_KEY)
+  private @Nullable Path caKey;
+
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      Instant expiry = CertificateRotation.run(session, SwarmOptions.words(names), caKey);
+      output.show(
+          () -> SwarmOptions.message(Json.object().put("certificate_expiry", expiry)),
+          () -> List.of(expiry.toString()),
+          () -> output.line("the new certificate is valid until " + expiry));
+      return 0;
+    }
+  }
+}

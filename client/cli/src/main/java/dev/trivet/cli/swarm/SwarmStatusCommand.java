@@ -1,0 +1,96 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.StatusReport;
+import dev.trivet.swarm.docker.Json;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "status",
+    description = "Print the state of the nodes, the volume drivers and the certificate.",
+    footer = {
+      "",
+      "Exits with 7 if there is a problem. -o value prints healthy or unhealthy.",
+      "Example: trivet swarm status"
+    })
+final class SwarmStatusCommand implements Callable<Integer> {
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      StatusReport report = StatusReport.collect(session);
+      boolean isHealthy = report.problems().isEmpty();
+      output.show(
+          () -> SwarmOptions.message(json(report)),
+          () -> List.of(isHealthy ? "healthy" : "unhealthy"),
+          () -> print(report));
+      if (!isHealthy) {
+        throw ErrorCode.CHECK_FAILED.exception(String.join(". ", report.problems()));
+      }
+      return 0;
+    }
+  }
+
+  private void print(StatusReport report) {
+    Table nodes = new Table("NODE", "SERVER", "ADDRESS", "STATE", "TASK", "IMAGE");
+    report
+        .nodes()
+        .forEach(
+            node ->
+                nodes.row(
+                    node.name(),
+                    node.server(),
+                    node.address(),
+                    node.state(),
+                    node.task(),
+                    node.image()));
+    nodes.print(output);
+    output.line("");
+    Table drivers = new Table("SERVER", "VOLUME DRIVER");
+    report.drivers().forEach((server, state) -> drivers.row(server, state));
+    drivers.print(output);
+    output.line("");
+    output.line(
+        report.certificateExpiry() == null
+            ? "TLS is off"
+            : "the certificate is valid until " + report.certificateExpiry());
+    if (report.nodes().stream().anyMatch(node -> !node.state().equals("unknown"))) {
+      output.line(
+          "authentication is %s, and the feature level is %d"
+              .formatted(report.hasAuthentication() ? "on" : "off", report.featureLevel()));
+    }
+  }
+
+  private static Json json(StatusReport report) {
+    Json json =
+        Json.object()
+            .put("nodes", report.nodes().stream().map(SwarmStatusCommand::json).toList())
+            .put("drivers", report.drivers())
+            .put("feature_level", report.featureLevel())
+            .put("authentication", report.hasAuthentication())
+            .put("problems", report.problems());
+    return report.certificateExpiry() == null
+        ? json
+        : json.put("certificate_expiry", report.certificateExpiry());
+  }
+
+  private static Json json(StatusReport.Node node) {
+    return Json.object()
+        .put("name", node.name())
+        .put("server", node.server())
+        .put("address", node.address())
+        .put("state", node.state())
+        .put("task", node.task())
+        .put("image", node.image());
+  }
+}

@@ -1,0 +1,58 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.Upgrade;
+import dev.trivet.swarm.docker.Json;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "upgrade",
+    description =
+        "Move the nodes and then the volume drivers to another image, while the cluster serves.",
+    footer = {
+      "",
+      "A node restarts only while the other two hold all data. The upgrade stops at the first failure."
+          + " Its last step, finalizing, cannot be undone.",
+      "Example: trivet swarm upgrade --image trivet:0.2"
+    })
+final class SwarmUpgradeCommand implements Callable<Integer> {
+  static final String IMAGE =
+      "An image on the manager, or in a registry if the name has a slash (default: the image that"
+          + " this command runs in, or trivet:0.1).";
+
+  @Option(names = "--image", paramLabel = "IMAGE", description = IMAGE)
+  private String image = "";
+
+  @Option(
+      names = "--no-finalize",
+      description = "Leave new features off, so that you can go back to the old image.")
+  private boolean skipsFinalizing;
+
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      int level = Upgrade.run(session, image, !skipsFinalizing);
+      output.show(
+          () -> SwarmOptions.message(Json.object().put("feature_level", level)),
+          () -> List.of(Integer.toString(level)),
+          () ->
+              output.line(
+                  "upgraded; the feature level is "
+                      + level
+                      + (skipsFinalizing
+                          ? " until you run 'trivet cluster finalize-upgrade'"
+                          : "")));
+      return 0;
+    }
+  }
+}

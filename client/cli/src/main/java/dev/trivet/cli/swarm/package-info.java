@@ -1,0 +1,5 @@
+/** The commands of {@code trivet swarm}. {@link dev.trivet.swarm} does their work. */
+@NullMarked
+package dev.trivet.cli.swarm;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,124 @@
+package dev.trivet.swarm;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.SwarmNode;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the swarm holds of Trivet at one moment.
+ *
+ * @param nodes the node services that exist, by number
+ * @param secrets the names of all secrets
+ */
+record Deployment(
+    List<SwarmNode> servers,
+    Map<Integer, Service> nodes,
+    @Nullable Service agent,
+    Set<String> secrets) {
+  static final Deployment EMPTY = new Deployment(List.of(), Map.of(), null, Set.of());
+  static final List<Integer> NUMBERS = List.of(1, 2, 3);
+  static final String STACK = "trivet";
+  static final String DRIVER_STACK = "trivet-driver";
+  static final String AGENT = DRIVER_STACK + "_agent";
+
+  /** The server label that pins a node, and the name of the volume driver. */
+  static final String LABEL = "trivet";
+
+  static final String DRIVER = "trivet";
+  static final int CLIENT_PORT = 2379;
+  static final int S3_PORT = 9000;
+  static final List<Integer> PORTS = List.of(CLIENT_PORT, 2380, 2381, S3_PORT);
+
+  // The files under /run/secrets of a node.
+  static final String CA_FILE = "ca.pem";
+  static final String CERTIFICATE_FILE = "node.pem";
+  static final String KEY_FILE = "node.key";
+
+  static Deployment read(SwarmApi swarm) {
+    Map<String, Service> services =
+        swarm.services().stream().collect(Collectors.toMap(Service::name, service -> service));
+    Map<Integer, Service> nodes = new TreeMap<>();
+    for (int number : NUMBERS) {
+      Service service = services.get(serviceName(number));
+      if (service != null) {
+        nodes.put(number, service);
+      }
+    }
+    return new Deployment(swarm.nodes(), nodes, services.get(AGENT), swarm.secrets().keySet());
+  }
+
+  /**
+   * Reads a deployment that must exist.
+   *
+   * @throws TrivetException CHECK_FAILED unless the daemon is a manager and all three node services
+   *     exist
+   */
+  static Deployment require(Session session) {
+    session.requireManager();
+    Deployment deployment = read(session.swarm());
+    if (deployment.nodes.size() < NUMBERS.size()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "this swarm has %d of Trivet's 3 node services; run 'trivet swarm install'"
+              .formatted(deployment.nodes.size()));
+    }
+    return deployment;
+  }
+
+  static String serviceName(int number) {
+    return STACK + "_node-" + number;
+  }
+
+  static String memberName(int number) {
+    return "n" + number;
+  }
+
+  static String volumeName(int number) {
+    return STACK + "_data-" + number;
+  }
+
+  static String endpointsOf(List<String> hosts) {
+    return hosts.stream().map(host -> host + ":" + CLIENT_PORT).collect(Collectors.joining(","));
+  }
+
+  Service node(int number) {
+    return Objects.requireNonNull(nodes.get(number));
+  }
+
+  /** Any node, for the settings that all share. */
+  Service anyNode() {
+    return nodes.values().iterator().next();
+  }
+
+  String host(int number) {
+    return node(number).variable("TRIVET_HOST");
+  }
+
+  List<String> hosts() {
+    return NUMBERS.stream().map(this::host).toList();
+  }
+
+  boolean hasTls() {
+    return !anyNode().secret(CA_FILE).isEmpty();
+  }
+
+  /** The servers with this node's label; there should be one. */
+  List<SwarmNode> labelled(int number) {
+    return servers.stream()
+        .filter(server -> server.label(LABEL).equals(Integer.toString(number)))
+        .toList();
+  }
+
+  /** The servers on which the swarm starts tasks. */
+  List<Server> usableServers() {
+    return servers.stream().filter(SwarmNode::isUsable).map(Server::of).toList();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.trivet.swarm;
+
+import dev.trivet.client.ClusterHealth;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Decides from the cluster's status whether it can spare a node. */
+final class Members {
+  private Members() {}
+
+  /** The member of a node, or else the node that waits to join under its name. */
+  static Optional<MemberStatus> find(ClusterStatusResponse status, int number) {
+    return named(status, number)
+        .min(Comparator.comparing(member -> member.getRole().equals("WAITING")));
+  }
+
+  static boolean isWaiting(ClusterStatusResponse status, int number) {
+    return named(status, number).anyMatch(member -> member.getRole().equals("WAITING"));
+  }
+
+  private static Stream<MemberStatus> named(ClusterStatusResponse status, int number) {
+    return status.getMembersList().stream()
+        .filter(member -> member.getName().equals(Deployment.memberName(number)));
+  }
+
+  /**
+   * Returns what keeps these nodes from carrying the cluster alone: each must be a reachable voter
+   * that has applied the index and holds every extent.
+   */
+  static List<String> problems(
+      ClusterStatusResponse status, Collection<Integer> numbers, long index) {
+    List<String> problems = new ArrayList<>();
+    ClusterStatusResponse.Builder selected = status.toBuilder().clearMembers();
+    for (int number : numbers) {
+      Optional<MemberStatus> member = find(status, number);
+      member.ifPresent(selected::addMembers);
+      if (member.filter(found -> found.getRole().equals("VOTER")).isEmpty()) {
+        problems.add(Deployment.memberName(number) + " is not a voter");
+      } else if (isWaiting(status, number)) {
+        problems.add(Deployment.memberName(number) + " has lost its data and is waiting to join");
+      }
+    }
+    problems.addAll(ClusterHealth.problems(selected.build(), index));
+    return problems;
+  }
+}

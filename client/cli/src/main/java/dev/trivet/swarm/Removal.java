@@ -1,0 +1,187 @@
+package dev.trivet.swarm;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.stack.Stack;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * {@code trivet swarm uninstall}. By default the data volumes, secrets and labels stay, and a later
+ * installation continues with them.
+ */
+public final class Removal {
+  private static final String DRIVER_CONTAINER = "trivet-volume-driver";
+  private static final String KEEPER_PLUGIN = "trivet-keeper";
+
+  private final Session session;
+  private final Progress progress;
+  private final boolean deletesData;
+
+  public Removal(Session session, boolean deletesData) {
+    this.session = session;
+    this.progress = session.progress();
+    this.deletesData = deletesData;
+  }
+
+  /** Returns the commands that remain to be run on servers whose daemons could not be reached. */
+  public List<String> run() {
+    session.requireManager();
+    Deployment deployment = Deployment.read(session.swarm());
+    List<String> remaining = new ArrayList<>();
+    Map<Server, Daemon> daemons = new LinkedHashMap<>();
+    for (SwarmNode node : deployment.servers()) {
+      Server server = Server.of(node);
+      try {
+        daemons.put(server, session.daemonOf(server));
+      } catch (TrivetException e) {
+        progress.say("warning: " + e.getMessage());
+        remaining.add("on " + server + ": " + cleanUpCommands(node));
+      }
+    }
+    requireUnused(daemons);
+
+    if (!progress.isDryRun()) {
+      HelperTask.removeAbandoned(session);
+    }
+    removeStack(Deployment.DRIVER_STACK, daemons.values());
+    daemons.forEach(
+        (server, daemon) ->
+            progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
+    removeStack(Deployment.STACK, daemons.values());
+    if (deletesData) {
+      deleteData(deployment, daemons);
+    }
+    return remaining;
+  }
+
+  private String cleanUpCommands(SwarmNode node) {
+    String commands =
+        "docker rm -fv " + DRIVER_CONTAINER + "; docker plugin rm -f " + KEEPER_PLUGIN;
+    String label = node.label(Deployment.LABEL);
+    return deletesData && label.matches("[123]")
+        ? commands + "; docker volume rm " + Deployment.volumeName(Integer.parseInt(label))
+        : commands;
+  }
+
+  private void requireUnused(Map<Server, Daemon> daemons) {
+    List<String> users = new ArrayList<>();
+    for (Service service : session.swarm().services()) {
+      if (service.container().list("Mounts").stream()
+          .anyMatch(
+              mount ->
+                  mount.text("VolumeOptions", "DriverConfig", "Name").equals(Deployment.DRIVER))) {
+        users.add("the service " + service.name());
+      }
+    }
+    daemons.forEach(
+        (server, daemon) ->
+            daemon.get("/containers/json").list().stream()
+                .filter(
+                    container ->
+                        container.list("Mounts").stream()
+                            .anyMatch(mount -> mount.text("Driver").equals(Deployment.DRIVER)))
+                .filter(
+                    container ->
+                        !users.contains(
+                            "the service "
+                                + container.text("Labels", "com.docker.swarm.service.name")))
+                .forEach(
+                    container ->
+                        users.add(
+                            "the container %s on %s"
+                                .formatted(
+                                    String.join("", container.texts("Names")).replace("/", ""),
+                                    server))));
+    if (!users.isEmpty()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "Trivet's volumes are in use by " + String.join(", ", users) + "; remove them first");
+    }
+  }
+
+  /** Waits for the containers too: a live agent would start the driver again. */
+  private void removeStack(String stack, Collection<Daemon> daemons) {
+    String filter = "?" + Daemon.filter("label", Stack.LABEL + "=" + stack);
+    progress.change(
+        "remove the stack " + stack,
+        () -> {
+          session
+              .manager()
+              .get("/services" + filter)
+              .list()
+              .forEach(service -> session.manager().delete("/services/" + service.text("ID")));
+          progress.await(
+              "its containers are gone",
+              () ->
+                  daemons.stream()
+                      .flatMap(
+                          daemon ->
+                              daemon.get("/containers/json" + filter + "&all=1").list().stream())
+                      .map(
+                          container ->
+                              String.join("", container.texts("Names"))
+                                  + " is "
+                                  + container.text("State"))
+                      .toList());
+          progress.await(
+              "its networks and configs are gone",
+              () -> {
+                session
+                    .manager()
+                    .get("/networks" + filter)
+                    .list()
+                    .forEach(
+                        network -> session.manager().delete("/networks/" + network.text("Id")));
+                session
+                    .manager()
+                    .get("/configs" + filter)
+                    .list()
+                    .forEach(config -> session.manager().delete("/configs/" + config.text("ID")));
+                return List.of();
+              });
+        });
+  }
+
+  private static void removeDriver(Daemon daemon) {
+    // The second one exists during a handover.
+    for (String container : List.of(DRIVER_CONTAINER, DRIVER_CONTAINER + "-previous")) {
+      if (!daemon.send("POST", "/containers/" + container + "/stop", null).isAbsent()) {
+        daemon.delete("/containers/" + container + "?force=1&v=1");
+      }
+    }
+    daemon.delete("/plugins/" + KEEPER_PLUGIN + "?force=1");
+  }
+
+  private void deleteData(Deployment deployment, Map<Server, Daemon> daemons) {
+    daemons.forEach(
+        (server, daemon) -> {
+          // Only the local driver is asked: Docker would wait for the one that was just removed.
+          for (Json volume :
+              daemon.get("/volumes?" + Daemon.filter("driver", "local")).list("Volumes")) {
+            String name = volume.text("Name");
+            if (Deployment.NUMBERS.stream().map(Deployment::volumeName).anyMatch(name::equals)) {
+              progress.change(
+                  "delete the volume " + name + " on " + server,
+                  () -> daemon.delete("/volumes/" + name));
+            }
+          }
+        });
+    List<String> secrets =
+        Secrets.KINDS.stream()
+            .flatMap(kind -> Secrets.of(kind, deployment.secrets()).stream())
+            .toList();
+    secrets.forEach(
+        name ->
+            progress.change(
+                "delete the secret " + name, () -> session.manager().delete("/secrets/" + name)));
+    SwarmSetup setup = new SwarmSetup(session);
+    Deployment.NUMBERS.forEach(number -> deployment.labelled(number).forEach(setup::unlabel));
+  }
+}

@@ -1,0 +1,234 @@
+package dev.trivet.swarm;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.pki.CertificateAuthority;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code trivet swarm replace-server}: starts a lost node on another server, or on the same one
+ * with an empty disk, and copies the data to it. The other two nodes are not restarted.
+ */
+public final class ServerReplacement {
+  private final Session session;
+  private final Progress progress;
+  private final int number;
+  private final String member;
+
+  /**
+   * Prepares the replacement.
+   *
+   * @param node n1, n2 or n3
+   */
+  public ServerReplacement(Session session, String node) {
+    Matcher name = Pattern.compile("(?i)(?:n|(?:trivet_)?node-)?([123])").matcher(node.strip());
+    if (!name.matches()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "'" + node + "' is not a node; write n1, n2 or n3");
+    }
+    this.session = session;
+    this.progress = session.progress();
+    this.number = Integer.parseInt(name.group(1));
+    this.member = Deployment.memberName(number);
+  }
+
+  /**
+   * Replaces the server.
+   *
+   * @param serverName the new server; empty for the one at the node's present address
+   * @param caKey null for the key in the swarm
+   * @return the cluster's endpoints afterwards
+   */
+  public String run(String serverName, @Nullable Path caKey) {
+    Deployment deployment = Deployment.require(session);
+    HelperTask.removeAbandoned(session);
+    Credentials credentials = Credentials.read(session, deployment);
+    Server server =
+        session.find(
+            serverName.isBlank() ? deployment.host(number) : serverName.strip(),
+            deployment.servers());
+    requireFree(deployment, server);
+    List<String> hosts = new ArrayList<>(deployment.hosts());
+    hosts.set(number - 1, server.address());
+    List<String> others = Nodes.allBut(number).stream().map(deployment::host).toList();
+    try (ClusterConnection cluster = new ClusterConnection(session, others, credentials)) {
+      Nodes nodes = new Nodes(session, cluster);
+      nodes.awaitLogin();
+      nodes.awaitHealthy(Nodes.allBut(number));
+      boolean isPlaced =
+          deployment.host(number).equals(server.address())
+              && deployment.labelled(number).stream()
+                  .anyMatch(node -> node.id().equals(server.id()));
+      ClusterStatusResponse status = cluster.status();
+      boolean isWaiting = Members.isWaiting(status, number);
+      boolean isReachable =
+          Members.find(status, number).filter(MemberStatus::getIsReachable).isPresent();
+      if (isPlaced && !isWaiting && !isReachable) {
+        // Its list of the other members is stale if they were replaced.
+        reconfigure(deployment, hosts, null).run();
+      } else if (!isPlaced) {
+        if (isReachable && !isWaiting) {
+          throw ErrorCode.CHECK_FAILED.exception(
+              "%s is running on %s; to move it all the same, drain or shut down that server first"
+                  .formatted(member, deployment.host(number)));
+        }
+        place(deployment, credentials, server, hosts, caKey);
+      }
+      addMember(cluster, nodes);
+    }
+    if (deployment.agent() != null) {
+      updateDrivers(hosts);
+    }
+    new ClientConfiguration(session.options().clientDirectory())
+        .replaceEndpoints(others.getFirst(), hosts);
+    return Deployment.endpointsOf(hosts);
+  }
+
+  private void requireFree(Deployment deployment, Server server) {
+    SwarmNode node = server.node();
+    for (int other : Nodes.allBut(number)) {
+      if (deployment.host(other).equals(server.address())
+          || (node != null && deployment.labelled(other).contains(node))) {
+        throw ErrorCode.CHECK_FAILED.exception(
+            "%s runs %s; each node needs its own server"
+                .formatted(server, Deployment.memberName(other)));
+      }
+    }
+    if (node != null && !node.isUsable()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
+    }
+  }
+
+  private void place(
+      Deployment deployment,
+      Credentials credentials,
+      Server server,
+      List<String> hosts,
+      @Nullable Path caKey) {
+    CertificateAuthority.Issued issued = null;
+    if (deployment.hasTls() && !deployment.host(number).equals(server.address())) {
+      List<String> names =
+          Stream.of(hosts, Secrets.LOCAL_NAMES, credentials.names())
+              .flatMap(List::stream)
+              .collect(Collectors.toCollection(ArrayList::new));
+      names.removeIf(deployment.host(number)::equals);
+      issued = credentials.authority(caKey).issue(names, Instant.now());
+    }
+    new Preflight(session, Image.of(deployment.node(number)))
+        .require(List.of(server), List.of(server));
+
+    SwarmSetup setup = new SwarmSetup(session);
+    for (SwarmNode old : deployment.labelled(number)) {
+      if (old.isDown() || (server.node() == null && old.address().equals(server.address()))) {
+        setup.remove(old);
+      } else {
+        setup.unlabel(old);
+      }
+    }
+    if (server.node() == null) {
+      setup.join(server);
+    }
+    // The label comes last: until then the swarm has no server on which to start the node.
+    progress.change(
+        "give " + member + " the address " + server.address(),
+        reconfigure(deployment, hosts, issued));
+    setup.label(Server.of(setup.nodeOf(server)), number);
+  }
+
+  private Runnable reconfigure(
+      Deployment deployment, List<String> hosts, CertificateAuthority.@Nullable Issued issued) {
+    Consumer<Service> change =
+        service -> {
+          service.setVariable("TRIVET_HOST", hosts.get(number - 1));
+          service.setVariable("TRIVET_INITIAL", initialMembers(hosts));
+        };
+    if (issued != null) {
+      Secrets secrets = new Secrets(session);
+      Secrets.Pair pair = Secrets.nextPair(deployment.secrets());
+      secrets.store(pair, () -> issued);
+      change = change.andThen(secrets.using(pair));
+    }
+    Consumer<Service> complete = change;
+    return () -> session.swarm().update(Deployment.serviceName(number), complete);
+  }
+
+  static String initialMembers(List<String> hosts) {
+    return Deployment.NUMBERS.stream()
+        .map(
+            each ->
+                "%1$s=%2$s:2380/%2$s:2381/%2$s:2379"
+                    .formatted(Deployment.memberName(each), hosts.get(each - 1)))
+        .collect(Collectors.joining(","));
+  }
+
+  /** Each round takes the next step that the status calls for, so an interrupted run continues. */
+  private void addMember(ClusterConnection cluster, Nodes nodes) {
+    Supplier<List<String>> running = nodes.watch(number);
+    progress.await(
+        member + " is a voter",
+        () -> {
+          ClusterStatusResponse status = cluster.status();
+          try {
+            if (Members.isWaiting(status, number)) {
+              progress.change(
+                  "copy the data to " + member, () -> cluster.client().cluster().add(member));
+              return List.of("it was added as a learner");
+            }
+            Optional<MemberStatus> found =
+                Members.find(status, number).filter(MemberStatus::getIsReachable);
+            if (found.isEmpty()) {
+              return Stream.concat(
+                      Stream.of("it has not contacted the others"), running.get().stream())
+                  .toList();
+            }
+            if (!found.get().getRole().equals("VOTER")) {
+              var _ = cluster.client().cluster().promote(member);
+            }
+            return List.of();
+          } catch (TrivetException e) {
+            if (Set.of(ErrorCode.LEARNER_NOT_READY, ErrorCode.COPIES_MISSING, ErrorCode.NO_NEWCOMER)
+                .contains(e.code())) {
+              return List.of(String.valueOf(e.getMessage()));
+            }
+            throw e;
+          }
+        });
+    nodes.awaitRunning(number);
+    nodes.awaitHealthy(Deployment.NUMBERS);
+    progress.say(member + " is a voter and holds all data");
+  }
+
+  /** The endpoints are the agent's last argument. */
+  private void updateDrivers(List<String> hosts) {
+    List<String> arguments =
+        new ArrayList<>(session.swarm().service(Deployment.AGENT).container().texts("Args"));
+    String endpoints = Deployment.endpointsOf(hosts);
+    if (!arguments.isEmpty() && !arguments.getLast().equals(endpoints)) {
+      arguments.set(arguments.size() - 1, endpoints);
+      progress.change(
+          "give the volume drivers the new address",
+          () ->
+              session
+                  .swarm()
+                  .update(Deployment.AGENT, agent -> agent.container().put("Args", arguments)));
+    }
+    new Drivers(session).await(server -> hosts.contains(server.address()));
+  }
+}

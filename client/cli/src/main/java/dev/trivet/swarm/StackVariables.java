@@ -1,0 +1,66 @@
+package dev.trivet.swarm;
+
+import dev.trivet.swarm.docker.Service;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The values for the variables of the stack files. */
+final class StackVariables {
+  static final String CONFIG = "TRIVET_STACK_CONFIG";
+  static final String AUTHORITY = "TRIVET_STACK_AUTHORITY";
+  static final String CERTIFICATE = "TRIVET_STACK_CERTIFICATE";
+  static final String KEY = "TRIVET_STACK_KEY";
+  static final String DRIVER_PASSWORD = "TRIVET_STACK_DRIVER_PASSWORD";
+  static final String MEMORY = "TRIVET_STACK_NODE_MEMORY";
+  static final String CONFIG_PREFIX = "trivet-node-";
+
+  private StackVariables() {}
+
+  /** Names the secrets that the services use, or without services, the newest ones. */
+  static Map<String, String> of(
+      Deployment deployment, Image image, List<String> hosts, boolean isSecure) {
+    Map<String, String> variables = new TreeMap<>();
+    variables.put("TRIVET_STACK_IMAGE", image.reference());
+    variables.put("TRIVET_ENDPOINTS", Deployment.endpointsOf(hosts));
+    Deployment.NUMBERS.forEach(
+        number -> variables.put("TRIVET_STACK_HOST_" + number, hosts.get(number - 1)));
+    variables.put("TRIVET_STACK_SECRET", secret(deployment, "trivet-secret", Secrets.CLUSTER));
+    if (isSecure) {
+      variables.put(AUTHORITY, secret(deployment, Deployment.CA_FILE, Secrets.CA));
+      variables.put(
+          CERTIFICATE, secret(deployment, Deployment.CERTIFICATE_FILE, Secrets.CERTIFICATE));
+      variables.put(KEY, secret(deployment, Deployment.KEY_FILE, Secrets.KEY));
+      Service agent = deployment.agent();
+      String password = agent == null ? "" : agent.secret("password");
+      variables.put(
+          DRIVER_PASSWORD,
+          password.isEmpty()
+              ? Secrets.current(Secrets.DRIVER_PASSWORD, deployment.secrets())
+              : password);
+    }
+    if (!deployment.nodes().isEmpty()) {
+      Service node = deployment.anyNode();
+      node.container().list("Configs").stream()
+          .findFirst()
+          .ifPresent(config -> variables.put(CONFIG, config.text("ConfigName")));
+      long limit = node.json().number("Spec", "TaskTemplate", "Resources", "Limits", "MemoryBytes");
+      if (limit > 0) {
+        variables.put(MEMORY, (limit >> 20) + "M");
+      }
+    }
+    return variables;
+  }
+
+  /**
+   * After a server was replaced, only its node has the certificate that names all three addresses.
+   */
+  private static String secret(Deployment deployment, String file, String kind) {
+    List<String> used =
+        deployment.nodes().values().stream().map(node -> node.secret(file)).toList();
+    if (used.isEmpty()) {
+      return Secrets.current(kind, deployment.secrets());
+    }
+    return Secrets.of(kind, used).isEmpty() ? used.getFirst() : Secrets.current(kind, used);
+  }
+}

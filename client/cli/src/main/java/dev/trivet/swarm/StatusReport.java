@@ -1,0 +1,152 @@
+package dev.trivet.swarm;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.Task;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code trivet swarm status}: the swarm's view of the deployment next to the cluster's own.
+ *
+ * @param certificateExpiry of the node certificate that expires first; null without TLS
+ * @param drivers the state of the volume driver, by server
+ * @param problems empty if the deployment could lose a server now
+ */
+public record StatusReport(
+    List<Node> nodes,
+    Map<String, String> drivers,
+    int featureLevel,
+    boolean hasAuthentication,
+    @Nullable Instant certificateExpiry,
+    List<String> problems) {
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
+
+  /**
+   * One node.
+   *
+   * @param task the state of its container
+   * @param state leader, follower, learner, waiting, unreachable or unknown
+   */
+  public record Node(
+      String name, String server, String address, String task, String state, String image) {}
+
+  public static StatusReport collect(Session session) {
+    Deployment deployment = Deployment.require(session);
+    Credentials credentials = Credentials.read(session, deployment);
+    List<String> problems = new ArrayList<>();
+    ClusterStatusResponse status = ClusterStatusResponse.getDefaultInstance();
+    boolean hasAuthentication = false;
+    try (ClusterConnection cluster =
+        new ClusterConnection(session, deployment.hosts(), credentials)) {
+      hasAuthentication = cluster.logIn();
+      status = cluster.status();
+      problems.addAll(Members.problems(status, Deployment.NUMBERS, 0));
+      if (!hasAuthentication && deployment.hasTls() && !credentials.rootPassword().isEmpty()) {
+        problems.add("authentication is off; 'trivet swarm install' turns it on");
+      }
+    } catch (TrivetException e) {
+      if (!Progress.isTransient(e.code())) {
+        throw e;
+      }
+      problems.add("the cluster does not respond: " + e.getMessage());
+    }
+    List<Node> nodes = new ArrayList<>();
+    for (int number : Deployment.NUMBERS) {
+      nodes.add(describe(session, deployment, status, number, problems));
+    }
+    if (deployment.nodes().values().stream().map(Service::image).distinct().count() > 1) {
+      problems.add("the nodes run different images; finish with 'trivet swarm upgrade'");
+    }
+    Optional<Instant> expiry =
+        credentials.certificates().stream()
+            .map(certificate -> certificate.getNotAfter().toInstant())
+            .min(Comparator.naturalOrder());
+    expiry
+        .filter(end -> end.isBefore(Instant.now().plus(EXPIRY_WARNING)))
+        .ifPresent(
+            end ->
+                problems.add(
+                    "the nodes' certificate is valid only until "
+                        + end
+                        + "; run 'trivet swarm rotate-certs'"));
+    return new StatusReport(
+        nodes,
+        drivers(session, deployment, problems),
+        status.getFeatureLevel(),
+        hasAuthentication,
+        expiry.orElse(null),
+        problems);
+  }
+
+  private static Node describe(
+      Session session,
+      Deployment deployment,
+      ClusterStatusResponse status,
+      int number,
+      List<String> problems) {
+    String name = Deployment.memberName(number);
+    Service service = deployment.node(number);
+    List<SwarmNode> servers = deployment.labelled(number);
+    String task =
+        session.swarm().tasks(service).stream().findFirst().map(Task::describe).orElse("none");
+    if (servers.size() != 1) {
+      problems.add("%d servers have the label trivet=%d".formatted(servers.size(), number));
+    } else if (!servers.getFirst().isUsable()) {
+      task = "server is " + servers.getFirst().state();
+      problems.add(
+          "the server of %s is '%s'; if it is lost, run 'trivet swarm replace-server %s SERVER'"
+              .formatted(name, servers.getFirst().state(), name));
+    }
+    String state =
+        Members.isWaiting(status, number)
+            ? "waiting"
+            : Members.find(status, number).map(StatusReport::stateOf).orElse("unknown");
+    String server = servers.isEmpty() ? "-" : servers.getFirst().hostname();
+    return new Node(
+        name, server, deployment.host(number), task, state, Image.of(service).toString());
+  }
+
+  private static String stateOf(MemberStatus member) {
+    if (!member.getIsReachable()) {
+      return "unreachable";
+    }
+    if (!member.getRole().equals("VOTER")) {
+      return member.getRole().toLowerCase(Locale.ROOT);
+    }
+    return member.getIsLeader() ? "leader" : "follower";
+  }
+
+  private static Map<String, String> drivers(
+      Session session, Deployment deployment, List<String> problems) {
+    Map<String, String> drivers = new LinkedHashMap<>();
+    if (deployment.agent() == null) {
+      problems.add("the volume driver is not deployed; run 'trivet swarm install'");
+      return drivers;
+    }
+    new Drivers(session)
+        .states()
+        .forEach(
+            (server, state) -> {
+              drivers.put(server.toString(), state);
+              if (state.contains("No such image")) {
+                problems.add(server + " does not have the image; 'trivet swarm install' copies it");
+              } else if (!Set.of(Drivers.READY, Drivers.OUTDATED).contains(state)) {
+                problems.add("the volume driver on " + server + " is not ready");
+              }
+            });
+    return drivers;
+  }
+}

@@ -1,0 +1,12 @@
+/**
+ * A small blocking client for the Docker Engine API, over a Unix socket or ssh.
+ *
+ * <p>Start reading at {@link dev.trivet.swarm.docker.Daemon}. {@link
+ * dev.trivet.swarm.docker.SwarmApi} has the calls of a manager. Nothing here knows Trivet's
+ * deployment, and nothing is thread-safe. Errors never quote a request's body, which may be a
+ * secret.
+ */
+@NullMarked
+package dev.trivet.swarm.docker;
+
+import org.jspecify.annotations.NullMarked;

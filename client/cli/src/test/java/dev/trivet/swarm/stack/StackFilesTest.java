@@ -1,0 +1,87 @@
+package dev.trivet.swarm.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code chaos-tests/swarm/operations install} compares the result with Docker's own. */
+final class StackFilesTest {
+  private static final StackFiles SHIPPED = new StackFiles(Path.of("../../deploy"));
+  private static final Map<String, String> VARIABLES =
+      Map.of(
+          "TRIVET_STACK_HOST_1", "10.0.0.1",
+          "TRIVET_STACK_HOST_2", "10.0.0.2",
+          "TRIVET_STACK_HOST_3", "10.0.0.3",
+          "TRIVET_STACK_CERTIFICATE", "trivet-cert-7",
+          "TRIVET_STACK_NODE_MEMORY", "1G",
+          "TRIVET_ENDPOINTS", "a:1,$b:2");
+  private static final Map<String, String> IDS =
+      Stream.of("node-1", "secret-1", "ca-1", "cert-7", "key-1", "volumes-1")
+          .collect(Collectors.toMap(name -> "trivet-" + name, name -> "id-" + name));
+
+  @TempDir private Path directory;
+
+  @Test
+  void theNodesGetTheirAddressesSecretsAndPlacement() {
+    List<Json> specs = SHIPPED.nodes("trivet", true, VARIABLES).services(IDS);
+
+    assertThat(specs)
+        .map(spec -> spec.text("Name"))
+        .containsExactly("trivet_node-1", "trivet_node-2", "trivet_node-3");
+    Service second = new Service(Json.object().put("Spec", specs.get(1)));
+    Json task = specs.get(1).at("TaskTemplate");
+    assertThat(second.variable("TRIVET_HOST")).isEqualTo("10.0.0.2");
+    assertThat(second.variable("TRIVET_SERVE_PEER_CA")).isEqualTo("/run/secrets/ca.pem");
+    assertThat(second.secret("node.pem")).isEqualTo("trivet-cert-7");
+    assertThat(second.secret("trivet-secret")).isEqualTo("trivet-secret-1");
+    assertThat(second.container().list("Secrets"))
+        .allMatch(secret -> secret.number("File", "Mode") == 0400);
+    assertThat(second.container().list("Mounts"))
+        .map(mount -> mount.text("Source"))
+        .containsExactly("trivet_data-2");
+    assertThat(task.texts("Placement", "Constraints")).containsExactly("node.labels.trivet == 2");
+    assertThat(task.number("Resources", "Limits", "MemoryBytes")).isEqualTo(1L << 30);
+    assertThat(second.container().number("StopGracePeriod"))
+        .isEqualTo(Duration.ofSeconds(30).toNanos());
+  }
+
+  @Test
+  void theAgentRunsEverywhereAndHasCredentialsOnlyWithTls() {
+    Json secure = SHIPPED.driver("d", true, VARIABLES).services(IDS).getFirst();
+    Json open = SHIPPED.driver("d", false, VARIABLES).services(IDS).getFirst();
+
+    assertThat(secure.has("Mode", "Global")).isTrue();
+    assertThat(secure.texts("TaskTemplate", "ContainerSpec", "Args")).endsWith("a:1,$b:2");
+    assertThat(secure.toString()).contains("id-volumes-1");
+    assertThat(open.toString()).doesNotContain("Secret");
+  }
+
+  @Test
+  void aKeyThatIsNotImplementedIsRejected() throws IOException {
+    Files.writeString(
+        directory.resolve("stack.yml"),
+        "services: {a: {deploy: {resources: {limits: {cpus: 1}}}}}");
+
+    assertThatThrownBy(
+            () -> new StackFiles(directory).nodes("s", false, Map.of()).services(Map.of()))
+        .hasMessageContaining("does not support 'cpus'");
+  }
+
+  @Test
+  void aMissingVariableIsNamed() {
+    assertThatThrownBy(() -> SHIPPED.driver("d", false, Map.of()))
+        .hasMessageContaining("TRIVET_ENDPOINTS");
+  }
+}
