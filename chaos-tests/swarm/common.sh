@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Functions for tests that run Trivet on a swarm-lab. Set LAB_DIR, LAB_NAME and LAB_NET, source this file, and call start_lab.
-#   KEEP_LAB=1     keep the servers' disks when the test ends
+#   KEEP_LAB=1     keep the servers' disks when the test ends; KEEP_LAB=up leaves the servers running
 #   KEEP_IMAGE=1   do not build the image if server 1 has it
 # A test may set `cleanup` to a command that runs before the lab goes down.
 
@@ -21,8 +21,8 @@ skip() { printf 'swarm: SKIPPED: %s\n' "$*"; rm -rf "$work"; exit 0; }
 fail() { printf 'swarm: FAILED: %s\n' "$*"; exit 1; }
 now_ms() { date +%s%3N; }
 lab() { "$here/swarm-lab" "$@"; }
-on() { timeout "${ON_TIMEOUT:-90}" "$here/swarm-lab" docker "$@"; } # on SERVER DOCKER_ARGUMENT...
-trivet() { timeout 60 "$home/trivet" "$@"; }
+on() { LAB_NODES=9 timeout "${ON_TIMEOUT:-90}" "$here/swarm-lab" docker "$@"; } # on SERVER DOCKER_ARGUMENT...
+trivet() { TRIVET_TIMEOUT=30 timeout 90 "$home/trivet" "$@"; }
 
 # within SECONDS WHAT COMMAND...: repeats COMMAND until it succeeds, and prints how long that took.
 within() {
@@ -31,12 +31,13 @@ within() {
   start=$(now_ms)
   until "$@" >"$work/last.$BASHPID" 2>&1; do
     (($(now_ms) < start + limit * 1000)) || { tail -n 5 "$work/last.$BASHPID"; fail "$what: not within $limit s"; }
-    sleep 0.3
+    if (($(now_ms) < start + 5000)); then sleep 0.3; else sleep 1; fi
   done
   say "$what: after $(($(now_ms) - start)) ms"
 }
 
 # require_programs PROGRAM...: skips the test unless this machine can run a lab and has these programs too.
+# shellcheck disable=SC2120
 require_programs() {
   local program
   ((EUID == 0)) || skip "namespaces need root"
@@ -58,7 +59,7 @@ stop_lab() {
     done
   fi
   $cleanup || true
-  timeout 120 "$here/swarm-lab" down ${KEEP_LAB:+--keep} || say "the lab is still up; run $here/swarm-lab down"
+  [[ ${KEEP_LAB:-} == up ]] || timeout 120 "$here/swarm-lab" down ${KEEP_LAB:+--keep} || say "the lab is still up; run $here/swarm-lab down"
   rm -rf "$work"
   exit "$code"
 }
@@ -86,10 +87,10 @@ secret() { on "$manager" secret create "$1" - >/dev/null; } # secret NAME <CONTE
 # Keys go through the JSON gateway, because the start of a JVM would hide the times that tests measure.
 token=
 post() { # post SERVER PATH JSON
-  curl -sf -m 3 --cacert "$TRIVET_CACERT" ${token:+-H "Authorization: $token"} "https://$LAB_NET.$1:2379/v3/$2" -d "$3"
+  curl -sf -m "${POST_TIMEOUT:-3}" --cacert "$TRIVET_CACERT" ${token:+-H "Authorization: $token"} "https://$LAB_NET.$1:2379/v3/$2" -d "$3"
 }
 log_in() { # log_in SERVER: sets the token for post
-  token=$(token='' post "$1" auth/authenticate "{\"name\":\"root\",\"password\":\"$TRIVET_PASSWORD\"}" | sed -n 's/.*"token":"\([^"]*\)".*/\1/p')
+  token=$(token='' POST_TIMEOUT=30 post "$1" auth/authenticate "{\"name\":\"root\",\"password\":\"$TRIVET_PASSWORD\"}" | sed -n 's/.*"token":"\([^"]*\)".*/\1/p')
   [[ -n $token ]]
 }
 put_key() { # put_key SERVER KEY VALUE
@@ -125,6 +126,8 @@ make_certificates() {
   openssl x509 -req -in "$work/node.csr" -CA "$work/ca.pem" -CAkey "$work/ca.key" -CAcreateserial -days 100 -extfile "$work/names" -out "$work/node.pem"
 }
 
+set_up_auth() { POST_TIMEOUT=30 post 1 "auth/$1" "$2" >/dev/null || fail "auth/$1 failed"; }
+
 # deploy_by_hand DIRECTORY IMAGE: deploys the stack files of DIRECTORY with TLS and users, without the installer.
 deploy_by_hand() {
   local files=$1 i
@@ -142,14 +145,35 @@ deploy_by_hand() {
   on 1 stack deploy --resolve-image never -c "$files/stack.yml" -c "$files/stack-tls.yml" trivet
   within 240 "the cluster is healthy" is_healthy
   token=
-  post 1 auth/user/add '{"name":"root","password":"root-password"}' >/dev/null &&
-    post 1 auth/user/add '{"name":"volumes","password":"volumes-password"}' >/dev/null &&
-    post 1 auth/user/grant '{"user":"root","role":"root"}' >/dev/null &&
-    post 1 auth/enable '{}' >/dev/null && log_in 1 || fail "authentication was not enabled"
+  set_up_auth user/add '{"name":"root","password":"root-password"}'
+  set_up_auth user/add '{"name":"volumes","password":"volumes-password"}'
+  set_up_auth user/grant '{"user":"root","role":"root"}'
+  set_up_auth enable '{}'
+  within 90 "root logs in" log_in 1
   on 1 stack deploy --resolve-image never -c "$files/driver-stack.yml" -c "$files/driver-access.yml" trivet-driver
   within 90 "Docker finds all nodes healthy" all_nodes_run
   within 240 "the driver is announced on all servers" driver_is_announced 1 2 3
 }
 
-# Deploys $image with TLS, users and the driver, and exports TRIVET_CACERT, TRIVET_USER and TRIVET_PASSWORD.
-install_trivet() { deploy_by_hand "$home/deploy" "$image"; }
+# Exports TRIVET_CACERT, TRIVET_USER and TRIVET_PASSWORD from the files that the installer wrote.
+use_installed_login() {
+  TRIVET_PASSWORD=$(<"$XDG_CONFIG_HOME/trivet/password")
+  export TRIVET_CACERT=$XDG_CONFIG_HOME/trivet/ca.pem TRIVET_USER=root TRIVET_PASSWORD
+  within 90 "root logs in" log_in "$manager"
+}
+
+# Installs $image with TLS, users and the driver. It needs no sshd.
+install_trivet() {
+  local i daemons=()
+  for ((i = 1; i <= LAB_NODES; i++)); do daemons+=(--daemon "$LAB_NET.$i=unix://$LAB_DIR/n$i/run/docker.sock"); done
+  "$home/trivet" swarm install --docker-host "unix://$LAB_DIR/n1/run/docker.sock" --image "$image" "${daemons[@]}" "$LAB_NET".{1,2,3} ||
+    fail "the installation failed"
+  use_installed_login
+}
+
+# in_image ARGUMENT...: the quickstart's alias for `trivet`, on server $manager. The paths are those of that server. Needs LAB_SSH=1.
+in_image() {
+  mkdir -p "$XDG_CONFIG_HOME/trivet"
+  ON_TIMEOUT=1500 on "$manager" run --rm --pull never --name trivet-command --network host -v /var/run/docker.sock:/var/run/docker.sock \
+    -v "$LAB_DIR/ssh/client:/root/.ssh:ro" -v "$XDG_CONFIG_HOME/trivet:/root/.config/trivet" "$image" "$@"
+}
