@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the shell blocks of docs/quickstart.md as they are written, through the launcher. */
+/** Runs the shell blocks of docs/quickstart-local.md as they are written, through the launcher. */
 @Tag("exclusive")
 final class QuickstartIT {
   private static final Pattern BLOCK = Pattern.compile("(?s)```sh\\n(.*?)```");
@@ -40,7 +40,7 @@ final class QuickstartIT {
     boolean canMount = MountProcess.obstacle().isEmpty();
     List<String> blocks =
         BLOCK
-            .matcher(Files.readString(Path.of("../docs/quickstart.md")))
+            .matcher(Files.readString(Path.of("../docs/quickstart-local.md")))
             .results()
             .map(block -> block.group(1))
             .toList();
