@@ -202,11 +202,11 @@ final class FuseConnectionIT {
     assertThat(Mounts.unmount(directory)).isZero();
     FuseConnection next = FuseConnection.mount(directory, "next", new OneFile());
 
-    Thread closing = Thread.ofPlatform().start(connection::close);
-    await().until(() -> closing.getState() == Thread.State.WAITING);
-    assertThat(Mounts.unmount(copy)).isZero();
-    closing.join();
+    connection.close();
 
+    assertThatThrownBy(() -> Files.readAllBytes(copy.resolve(OneFile.NAME)))
+        .hasMessageContaining("not connected");
+    assertThat(Mounts.unmount(copy)).isZero();
     assertThat(Files.readAllBytes(directory.resolve(OneFile.NAME))).isEqualTo(OneFile.CONTENT);
     next.close();
   }
