@@ -1,5 +1,11 @@
 package dev.trivet.api.auth;
 
+import com.google.common.base.Suppliers;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.HashedPassword;
@@ -7,6 +13,7 @@ import io.grpc.Context;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -48,6 +55,20 @@ public final class Passwords implements AutoCloseable {
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_WAITING),
           Thread.ofPlatform().name("password-", 0).daemon().factory());
+
+  /**
+   * Checks that succeeded after their caller had timed out; each serves one retry. Without them, a
+   * node on which a hash takes longer than the clients' timeout would never let anybody in.
+   */
+  private final Cache<HashCode, HashedPassword> unreported =
+      CacheBuilder.newBuilder()
+          .maximumSize(MAX_WAITING)
+          .expireAfterWrite(Duration.ofMinutes(1))
+          .build();
+
+  /** Made at the first login, because loading the JDK's ciphers would delay every node's start. */
+  private final Supplier<HashFunction> fingerprints =
+      Suppliers.memoize(() -> Hashing.hmacSha256(salt().toByteArray()))::get;
 
   /** Somebody else's password: what is compared when there is nothing to compare with. */
   private final HashedPassword other;
@@ -96,13 +117,33 @@ public final class Passwords implements AutoCloseable {
    */
   public CompletableFuture<Boolean> isRight(String password, @Nullable HashedPassword kept) {
     HashedPassword compared = kept == null || kept.getHash().isEmpty() ? other : kept;
+    HashCode attempt =
+        fingerprints
+            .get()
+            .newHasher()
+            .putBytes(compared.getSalt().toByteArray())
+            .putUnencodedChars(password)
+            .hash();
+    if (unreported.asMap().remove(attempt, compared)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    Context caller = Context.current();
     return slowly(
-        () ->
-            compared.getIsBcrypt()
-                ? ForeignHashes.isRight(password, compared.getHash())
-                : MessageDigest.isEqual(
-                    hash(password, compared.getSalt(), compared.getIterations()).toByteArray(),
-                    compared.getHash().toByteArray()));
+        () -> {
+          boolean matches = matches(password, compared);
+          if (matches && caller.isCancelled()) {
+            unreported.put(attempt, compared);
+          }
+          return matches;
+        });
+  }
+
+  private static boolean matches(String password, HashedPassword stored) {
+    return stored.getIsBcrypt()
+        ? ForeignHashes.isRight(password, stored.getHash())
+        : MessageDigest.isEqual(
+            hash(password, stored.getSalt(), stored.getIterations()).toByteArray(),
+            stored.getHash().toByteArray());
   }
 
   private <T> CompletableFuture<T> slowly(Supplier<T> work) {

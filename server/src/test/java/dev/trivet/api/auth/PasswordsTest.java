@@ -2,6 +2,7 @@ package dev.trivet.api.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
@@ -12,6 +13,7 @@ import io.grpc.Context;
 import io.grpc.Grpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +53,35 @@ final class PasswordsTest {
       CompletableFuture<Boolean> login = call.call(() -> passwords.isRight("any", null));
 
       assertThatThrownBy(() -> Calls.await(login)).hasMessageContaining("stopped waiting");
+    }
+  }
+
+  @Test
+  void aCheckThatOutlastsItsCallerServesOneRetryWithTheSamePassword() throws Exception {
+    try (Passwords passwords = new Passwords()) {
+      HashedPassword stored = passwords.hash("right").get();
+      // A check succeeds if it had begun when its caller left.
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptions()
+          .until(
+              () -> {
+                CompletableFuture<Boolean> check;
+                try (Context.CancellableContext call = Context.ROOT.withCancellation()) {
+                  check = call.call(() -> passwords.isRight("right", stored));
+                  Thread.sleep(2);
+                }
+                return !check.isDone() && check.get();
+              });
+
+      assertThat(passwords.isRight("wrong", stored).get()).isFalse();
+      try (Context.CancellableContext gone = Context.ROOT.withCancellation()) {
+        // Nothing is hashed for this caller, so only the earlier result can let it in.
+        gone.cancel(null);
+        assertThat(gone.call(() -> passwords.isRight("right", stored)).get()).isTrue();
+        assertThatThrownBy(() -> gone.call(() -> passwords.isRight("right", stored)).get())
+            .hasMessageContaining("stopped waiting");
+      }
     }
   }
 
