@@ -13,14 +13,9 @@ import javax.net.ssl.SSLException;
 public final class TlsContexts {
   private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
-  /** In the order of preference. */
+  private static final ApplicationProtocolConfig HTTP_1 = alpn(ApplicationProtocolNames.HTTP_1_1);
   private static final ApplicationProtocolConfig HTTP_1_OR_2 =
-      new ApplicationProtocolConfig(
-          ApplicationProtocolConfig.Protocol.ALPN,
-          ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-          ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-          ApplicationProtocolNames.HTTP_1_1,
-          ApplicationProtocolNames.HTTP_2);
+      alpn(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2);
 
   private TlsContexts() {}
 
@@ -35,7 +30,8 @@ public final class TlsContexts {
 
   /** Like the client port's, but it does not offer HTTP/2. */
   public static SslContext ofHttpPort(Certificates certificates) {
-    return new LiveContext(certificates, () -> build(server(certificates)));
+    return new LiveContext(
+        certificates, () -> build(server(certificates).applicationProtocolConfig(HTTP_1)));
   }
 
   /** For the port between nodes: gRPC alone, and callers show a certificate. */
@@ -55,6 +51,15 @@ public final class TlsContexts {
                         .trustManager(certificates.trust())
                         .protocols(VERSIONS),
                     SslProvider.JDK)));
+  }
+
+  /** Negotiates one of these protocols, which are in the order of preference. */
+  private static ApplicationProtocolConfig alpn(String... protocols) {
+    return new ApplicationProtocolConfig(
+        ApplicationProtocolConfig.Protocol.ALPN,
+        ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+        ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+        protocols);
   }
 
   private static SslContextBuilder server(Certificates certificates) {

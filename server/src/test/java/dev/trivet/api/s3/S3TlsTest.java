@@ -10,11 +10,15 @@ import dev.trivet.peer.tls.TlsFiles;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.InstantSource;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
@@ -50,6 +54,37 @@ final class S3TlsTest {
       assertThat(s3.getObjectAsBytes(get -> get.bucket("secure").key("k")).asByteArray())
           .isEqualTo(bytes);
       assertThrows(IOException.class, () -> RawConnection.request(node.port(), "GET /", ""));
+    }
+  }
+
+  /** As curl and Go's HTTP client do. */
+  @Test
+  void aClientThatAlsoOffersHttp2GetsHttp1(@TempDir Path directory) throws Exception {
+    TestCertificates authority = new TestCertificates(directory, "ca").sign("n1");
+    Certificates certificates =
+        Certificates.read(
+            new TlsFiles(authority.certificate("n1"), authority.key("n1"), null),
+            InstantSource.system());
+    TrustManager[] trust = trusting(authority.authority());
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, trust, null);
+
+    try (S3Node node =
+            new S3Node(
+                directory,
+                certificates,
+                TlsChannelCredentials.newBuilder().trustManager(trust).build());
+        SSLSocket socket =
+            (SSLSocket)
+                context
+                    .getSocketFactory()
+                    .createSocket(InetAddress.getLoopbackAddress(), node.port())) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
+      socket.setSSLParameters(parameters);
+      socket.startHandshake();
+
+      assertThat(socket.getApplicationProtocol()).isEqualTo("http/1.1");
     }
   }
 
