@@ -77,6 +77,8 @@
     <googlejavaformat.version>1.36.1</googlejavaformat.version>
     <!-- To see all warnings of a module at once, and not the first alone: -Dtrivet.warnings=-g -->
     <trivet.warnings>-Werror</trivet.warnings>
+    <!-- One line: javac takes the whole plugin string as a single argument. -->
+    <trivet.errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</trivet.errorprone>
     <!-- The flags of every Trivet JVM, as an argument file. -->
     <trivet.jvm.flags>"@${maven.multiModuleProjectDirectory}/deploy/jvm/common.args"</trivet.jvm.flags>
 
@@ -567,8 +569,7 @@
             <arg>${trivet.warnings}</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <!-- One line: javac takes the whole plugin string as a single argument. -->
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+            <arg>${trivet.errorprone}</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -650,6 +651,39 @@
         <trivet.programs>10000</trivet.programs>
         <simulation.count>10000</simulation.count>
       </properties>
+    </profile>
+    <profile>
+      <!-- For the Dockerfile: compiles and packages the product, without tests, Error Prone or the format check. -->
+      <id>unchecked</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <trivet.errorprone>-proc:none</trivet.errorprone>
+        <trivet.warnings>-g</trivet.warnings>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-jar-plugin</artifactId>
+              <configuration>
+                <!-- Modules depend on each other's test jars, so those must exist, though empty. -->
+                <skip>false</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
