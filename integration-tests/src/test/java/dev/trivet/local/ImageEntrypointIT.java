@@ -55,7 +55,7 @@ final class ImageEntrypointIT {
   @CsvSource({
     "memory.max, 640, serve, 256, 192",
     "memory/memory.limit_in_bytes, 2560, serve, 1024, 768",
-    "memory.max, 384, volume-plugin, 160, 96"
+    "memory.max, 384, volume-plugin, 128, 96"
   })
   void theSizesFollowTheMemoryLimit(
       String file, long limitMib, String command, long heapMib, long directMib) throws Exception {
