@@ -16,6 +16,8 @@ services:
     environment:
       TRIVET_ENDPOINTS: "${TRIVET_ENDPOINTS:?}"
       TRIVET_CACERT: /run/secrets/ca.pem
+      # A failed backup is retried only after five minutes, so wait out an election or a busy moment.
+      TRIVET_TIMEOUT: "60"
       TRIVET_USER: backup
       TRIVET_PASSWORD_FILE: /run/secrets/password
       TRIVET_REPO: "${TRIVET_REPO:?}"

@@ -11,6 +11,7 @@ services:
       - sh
       - -ec
       - |
+        case $$WEB_PASSWORD in *:*) echo "WEB_PASSWORD must not contain a colon" >&2; exit 1 ;; esac
         printf 'upload:{PLAIN}%s\n' "$$WEB_PASSWORD" >/etc/nginx/users
         install -d -o nginx /srv/web/public /srv/web/uploading
         exec nginx -g 'daemon off;'
