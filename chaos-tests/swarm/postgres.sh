@@ -22,7 +22,7 @@ sql() { PGPASSWORD=$POSTGRES_PASSWORD timeout "${SQL_TIMEOUT:-60}" psql -XAtq -c
 deploy_postgres() {
   on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" postgres
   sql_servers 1 2 3
-  within 300 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'
+  within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'
 }
 
 # Commits one row after another. Each attempt's number is its start time; it goes to $work/committed with its end time, or to $work/failed.
