@@ -123,17 +123,27 @@ final class SharedFileWriters {
   }
 
   private String publish(Path directory, String target, String name) throws IOException {
-    Path draft = Files.writeString(directory.resolve(name + ".draft"), name);
-    Files.move(draft, directory.resolve(target), StandardCopyOption.ATOMIC_MOVE);
+    String draft = name + ".draft";
+    // Each mount caches that the name is absent, and only an invalidation can correct that.
     for (Path other : directories) {
-      String seen = read(other, target);
+      var _ = read(other, draft);
+    }
+    Files.writeString(directory.resolve(draft), name);
+    expectEverywhere(draft, name);
+    Files.move(directory.resolve(draft), directory.resolve(target), StandardCopyOption.ATOMIC_MOVE);
+    expectEverywhere(target, name);
+    return name;
+  }
+
+  private void expectEverywhere(String file, String name) {
+    for (Path other : directories) {
+      String seen = read(other, file);
       // A rename that failed may still take effect.
       if (seen != null && !seen.equals(name) && !unknown.contains(seen)) {
         System.out.println(
             "broken %s showed '%s' after %s was published".formatted(other, seen.strip(), name));
       }
     }
-    return name;
   }
 
   /** Null if the mount is away. */
