@@ -90,8 +90,10 @@ final class VolumeFileSystemTest {
   void aDirectoryWhoseOpeningIsAnsweredWithAnErrorIsNotOpen() throws Exception {
     assertThat(answerInSilence(Opcode.OPENDIR, ROOT, body(8))).isEqualTo(Errno.EIO);
 
-    ByteBuffer readWithTheFirstHandle = body(40).putLong(0, 1);
-    assertThat(answer(Opcode.READDIR, ROOT, readWithTheFirstHandle)).isEqualTo(Errno.EBADF);
+    // A read at offset 0 starts a listing under any handle, since a previous driver may have
+    // opened it. Only a later offset shows whether the handle is known.
+    ByteBuffer readWithTheFirstHandle = body(40).putLong(0, 1).putLong(8, 1);
+    assertThat(answer(Opcode.READDIR, ROOT, readWithTheFirstHandle)).isEqualTo(Errno.ESTALE);
   }
 
   @Test
