@@ -28,6 +28,7 @@ final class ServiceConverter {
 
   Json convert(String name, Json service) {
     Json spec = Json.object().put("Name", stack.scoped(name)).put("Labels", stack.labels());
+    spec.put("EndpointSpec", Json.object());
     Json task =
         spec.child("TaskTemplate").put("Resources", Json.object()).put("Placement", Json.object());
     Json container =

@@ -69,6 +69,13 @@ final class StackFilesTest {
   }
 
   @Test
+  void aServiceWithoutPortsHasAnEndpointSpecAsAfterStackDeploy() {
+    Json agent = SHIPPED.driver("d", true, VARIABLES).services(IDS).getFirst();
+
+    assertThat(agent.has("EndpointSpec")).isTrue();
+  }
+
+  @Test
   void aKeyThatIsNotImplementedIsRejected() throws IOException {
     Files.writeString(
         directory.resolve("stack.yml"),
