@@ -48,7 +48,8 @@ public final class DataPath {
   private static final int MESSAGE_BYTES = 256 << 10;
 
   /** Read-ahead chunks of all mounts of this process, which share its memory. */
-  private static final BufferPool READ_AHEAD_CHUNKS = new BufferPool(32, ReadAhead.CHUNK_BYTES);
+  private static final BufferPool READ_AHEAD_CHUNKS =
+      new BufferPool(ReadAhead.chunksFor(Runtime.getRuntime().maxMemory()), ReadAhead.CHUNK_BYTES);
 
   private final Channel channel;
   private final long sessionId;

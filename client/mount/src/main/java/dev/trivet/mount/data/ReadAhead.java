@@ -72,6 +72,15 @@ final class ReadAhead {
     this.executor = executor;
   }
 
+  /**
+   * How many chunks a process with this heap can afford. Its direct memory is three quarters of its
+   * heap, and a chunk in flight also occupies gRPC's buffers, before and after decryption. When
+   * direct memory runs out, the network threads sleep and session renewals time out.
+   */
+  static int chunksFor(long heapBytes) {
+    return Math.clamp((heapBytes - (64 << 20)) / (6L * CHUNK_BYTES), 4, 32);
+  }
+
   /** As {@link Source#read}. */
   int read(long inode, long offset, ByteBuffer target) {
     List<Chunk> chunks = plan(inode, offset, target.remaining());

@@ -35,6 +35,14 @@ final class ReadAheadTest {
   }
 
   @Test
+  void aSmallerHeapGetsFewerChunks() {
+    assertThat(ReadAhead.chunksFor(32 * MIB)).isEqualTo(4);
+    assertThat(ReadAhead.chunksFor(128 * MIB)).isEqualTo(10);
+    assertThat(ReadAhead.chunksFor(256 * MIB)).isEqualTo(32);
+    assertThat(ReadAhead.chunksFor(Long.MAX_VALUE)).isEqualTo(32);
+  }
+
+  @Test
   void randomReadsFetchOnlyWhatTheyAskFor() {
     for (int i = 0; i < 2000; i++) {
       read(random.nextInt(2000) * 8192, 8192);
