@@ -94,7 +94,7 @@ final class KeeperPlugin {
          "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
          "network":{"type":"none"},
          "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-XX:TieredStopAtLevel=1",
-          "-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
+          "-Xmn1m","-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
           "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
          "mounts":[
           {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
