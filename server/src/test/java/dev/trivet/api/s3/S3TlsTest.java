@@ -21,6 +21,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -28,21 +29,26 @@ import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.services.s3.S3Client;
 
 final class S3TlsTest {
-  @Test
-  void aNodeWithACertificateServesS3OnlyOverTls(@TempDir Path directory) throws Exception {
+  @TempDir private Path directory;
+
+  private Certificates certificates;
+  private TrustManager[] trust;
+
+  @BeforeEach
+  void createCertificates() throws Exception {
     TestCertificates authority = new TestCertificates(directory, "ca").sign("n1");
-    Certificates certificates =
+    certificates =
         Certificates.read(
             new TlsFiles(authority.certificate("n1"), authority.key("n1"), null),
             InstantSource.system());
-    TrustManager[] trust = trusting(authority.authority());
+    trust = trusting(authority.authority());
+  }
+
+  @Test
+  void aNodeWithACertificateServesS3OnlyOverTls() throws Exception {
     byte[] bytes = S3Node.randomBytes(1_000_000);
 
-    try (S3Node node =
-            new S3Node(
-                directory,
-                certificates,
-                TlsChannelCredentials.newBuilder().trustManager(trust).build());
+    try (S3Node node = startNode();
         S3Client s3 =
             node.builder()
                 .httpClientBuilder(
@@ -59,21 +65,11 @@ final class S3TlsTest {
 
   /** As curl and Go's HTTP client do. */
   @Test
-  void aClientThatAlsoOffersHttp2GetsHttp1(@TempDir Path directory) throws Exception {
-    TestCertificates authority = new TestCertificates(directory, "ca").sign("n1");
-    Certificates certificates =
-        Certificates.read(
-            new TlsFiles(authority.certificate("n1"), authority.key("n1"), null),
-            InstantSource.system());
-    TrustManager[] trust = trusting(authority.authority());
+  void aClientThatAlsoOffersHttp2GetsHttp1() throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, trust, null);
 
-    try (S3Node node =
-            new S3Node(
-                directory,
-                certificates,
-                TlsChannelCredentials.newBuilder().trustManager(trust).build());
+    try (S3Node node = startNode();
         SSLSocket socket =
             (SSLSocket)
                 context
@@ -86,6 +82,11 @@ final class S3TlsTest {
 
       assertThat(socket.getApplicationProtocol()).isEqualTo("http/1.1");
     }
+  }
+
+  private S3Node startNode() throws Exception {
+    return new S3Node(
+        directory, certificates, TlsChannelCredentials.newBuilder().trustManager(trust).build());
   }
 
   private static TrustManager[] trusting(Path authority) throws Exception {
