@@ -1,6 +1,7 @@
 """Checks of a shared volume. Run as root: shared.py NAME MOUNT..., on empty mounts of one volume."""
 import errno
 import fcntl
+import mmap
 import os
 import signal
 import struct
@@ -228,6 +229,9 @@ def handover():
 def killed():
     theirs = os.open(f"{B}/lock", os.O_RDWR | os.O_CREAT)
     fcntl.flock(theirs, fcntl.LOCK_EX)
+    page = mmap.mmap(-1, 4096)
+    page.write(b"p" * 4096)
+    os.write(os.open(f"{B}/direct", os.O_WRONLY | os.O_CREAT | os.O_DIRECT), page)
     os.write(theirs, b"synced")
     os.fsync(theirs)
     os.kill(int(sys.argv[4]), signal.SIGKILL)
@@ -236,6 +240,7 @@ def killed():
     ours = os.open(f"{A}/lock", os.O_RDWR)
     fcntl.flock(ours, fcntl.LOCK_EX)
     same(os.read(ours, 9), b"synced")
+    same(get(f"{A}/direct"), b"p" * 4096)
 
 
 globals()[sys.argv[1]]()

@@ -153,6 +153,39 @@ final class DatabaseIoIT {
     }
   }
 
+  /** InnoDB syncs a checkpoint in its log before it syncs the pages that the checkpoint covers. */
+  @Test
+  void directWritesAreDurableBeforeALaterWriteToAnotherFile() throws Exception {
+    client.volumes().create("ordered", 0, false);
+    Path volume = directory.resolve("ordered");
+    // One write that is sent inline and one that is uploaded. Their files stay open and unsynced.
+    String program =
+        """
+        import mmap, os, signal, sys
+        os.chdir(sys.argv[1])
+        log = os.open("log", os.O_CREAT | os.O_WRONLY)
+        for name, size in ("small", 16 << 10), ("large", 1 << 20):
+            aligned = mmap.mmap(-1, size)
+            aligned.write(b"p" * size)
+            os.write(os.open(name, os.O_CREAT | os.O_WRONLY | os.O_DIRECT), aligned)
+        os.write(log, b"checkpoint")
+        os.fdatasync(log)
+        os.kill(int(sys.argv[2]), signal.SIGKILL)
+        """;
+    try (MountProcess mount = mount("ordered")) {
+      mount.awaitMounted();
+      succeed(run("python3", "-c", program, volume.toString(), Long.toString(mount.pid())));
+    }
+    await().atMost(LIMIT).until(() -> client.volumes().get("ordered").getSessionId() == 0);
+
+    try (MountProcess mount = mount("ordered")) {
+      mount.awaitMounted();
+      assertThat(volume.resolve("log")).hasContent("checkpoint");
+      assertThat(volume.resolve("small")).hasSize(16 << 10).hasContent("p".repeat(16 << 10));
+      assertThat(volume.resolve("large")).hasSize(1 << 20).hasContent("p".repeat(1 << 20));
+    }
+  }
+
   /** Closing it kills the mount with SIGKILL. */
   private static MountProcess mount(String volume) throws IOException {
     return MountProcess.start(

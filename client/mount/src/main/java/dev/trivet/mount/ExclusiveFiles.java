@@ -240,6 +240,11 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
   }
 
   @Override
+  public void orderWrites(long inode, Consumer<CompletableFuture<Void>> await) {
+    await.accept(files.require(inode).flush());
+  }
+
+  @Override
   public void sync(long inode) {
     files.sync(files.require(inode));
   }

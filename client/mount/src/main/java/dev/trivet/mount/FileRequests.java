@@ -105,6 +105,10 @@ final class FileRequests {
     if (flags.isSynchronous() && (flags.isDirect() || isUncached)) {
       // The kernel sends FSYNC after other synchronous writes, but not after direct ones.
       files.sync(inode);
+    } else if (flags.isDirect()) {
+      // On a disk, an fsync of any file flushes all completed direct writes. InnoDB relies on it:
+      // it syncs a checkpoint before the pages that the checkpoint covers.
+      files.orderWrites(inode, work -> await(request, work));
     }
     Answers.written(request.reply(), accepted);
   }

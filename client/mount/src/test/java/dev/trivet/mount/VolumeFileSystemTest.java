@@ -100,7 +100,7 @@ final class VolumeFileSystemTest {
   void aDirectSynchronousWriteIsStoredBeforeItsResponse() throws Exception {
     OpenFile file = openFile();
 
-    assertThat(write(100, O_DIRECT)).isZero();
+    assertThat(write(100, 0)).isZero();
     assertThat(file.isClean()).isFalse();
     assertThat(write(100, O_DIRECT | O_DSYNC)).isZero();
     assertThat(file.isClean()).isTrue();

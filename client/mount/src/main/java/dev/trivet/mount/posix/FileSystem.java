@@ -122,6 +122,14 @@ public interface FileSystem {
    */
   void flush(long inode, Consumer<CompletableFuture<Void>> await);
 
+  /**
+   * Orders a file's writes before every later change of the volume, so that a crash cannot lose
+   * them and keep that change.
+   *
+   * @param await as in {@link #flush}
+   */
+  void orderWrites(long inode, Consumer<CompletableFuture<Void>> await);
+
   /** Makes a file durable. Fails with EIO if bytes of it were ever dropped. */
   void sync(long inode);
 

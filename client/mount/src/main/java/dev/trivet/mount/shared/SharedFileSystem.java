@@ -336,6 +336,11 @@ final class SharedFileSystem implements FileSystem {
   }
 
   @Override
+  public void orderWrites(long inode, Consumer<CompletableFuture<Void>> await) {
+    data.flush(files.require(inode));
+  }
+
+  @Override
   public void sync(long inode) {
     publish(files.require(inode));
     if (files.lostWrites().contains(inode)) {
