@@ -3,9 +3,12 @@ package dev.trivet.chaos.workload.database;
 import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.workload.ledger.WorkloadMount;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class DatabaseServer implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofMinutes(3);
   private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+  private static final Pattern SERVER_ERROR = Pattern.compile("\\[ERROR]|] (FATAL|PANIC):");
+  private static final int QUOTED_ERRORS = 8;
 
   private final Database database;
   private final WorkloadMount mount;
@@ -40,11 +45,22 @@ final class DatabaseServer implements AutoCloseable {
       } catch (IOException e) {
         session.close();
         if (System.nanoTime() - deadline > 0) {
-          throw new IOException("the database does not accept connections: see " + log, e);
+          throw new IOException("the database does not accept connections: " + lastErrors(), e);
         }
         Thread.sleep(RETRY_DELAY);
       }
     }
+  }
+
+  /** Quotes the log, because a test deletes it with its directory. */
+  private String lastErrors() throws IOException {
+    List<String> errors =
+        Files.readAllLines(log, StandardCharsets.ISO_8859_1).stream()
+            .filter(SERVER_ERROR.asPredicate())
+            .toList();
+    return errors.subList(Math.max(0, errors.size() - QUOTED_ERRORS), errors.size())
+        + "; see "
+        + log;
   }
 
   /** Kills the server and the mount, so that it recovers from what the cluster has stored. */
