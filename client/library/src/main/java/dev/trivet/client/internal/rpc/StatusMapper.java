@@ -44,7 +44,7 @@ public final class StatusMapper {
    *     connection or the deadline then means that its outcome is unknown
    */
   public static TrivetException of(StatusRuntimeException failure, boolean mayHaveApplied) {
-    String text = String.valueOf(failure.getStatus().getDescription());
+    String text = describe(failure.getStatus());
     Metadata trailers = failure.getTrailers();
     String name = trailers == null ? null : trailers.get(ERROR);
     if (trailers != null && name != null) {
@@ -80,6 +80,14 @@ public final class StatusMapper {
           default -> mayHaveApplied ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.INTERNAL;
         };
     return code.exception(text, failure);
+  }
+
+  private static String describe(Status status) {
+    String description = status.getDescription();
+    if (description != null) {
+      return description;
+    }
+    return status.getCode() + (status.getCause() == null ? "" : ": " + status.getCause());
   }
 
   /** etcd's text for a missing user does not name the cause. It stays last: see refusalIn. */

@@ -46,6 +46,16 @@ final class StatusMapperTest {
   }
 
   @Test
+  void aStatusWithoutADescriptionIsDescribedByItsCodeAndCause() {
+    Status closed = Status.UNKNOWN.withCause(new ClosedChannelException());
+
+    assertThat(StatusMapper.of(Status.UNAVAILABLE.asRuntimeException(), false))
+        .hasMessage("UNAVAILABLE");
+    assertThat(StatusMapper.of(closed.asRuntimeException(), false))
+        .hasMessage("UNKNOWN: java.nio.channels.ClosedChannelException");
+  }
+
+  @Test
   void aConnectionThatEndsAsTheCallBeginsIsLostAndNotABug() {
     Status closed = Status.UNKNOWN.withCause(new ClosedChannelException());
 
