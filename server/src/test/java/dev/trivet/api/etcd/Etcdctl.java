@@ -90,6 +90,8 @@ final class Etcdctl {
 
   private ProcessBuilder builder(String... arguments) {
     List<String> command = new ArrayList<>(List.of(program, "--endpoints", endpoints));
+    // The defaults are 2 s and 5 s. A login on a cold JVM beside another test can take longer.
+    command.addAll(List.of("--dial-timeout=20s", "--command-timeout=20s"));
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("ETCDCTL_API", "3");
