@@ -152,6 +152,10 @@
         </executions>
         <configuration>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+          <environmentVariables>
+            <!-- For the command line, in this process and in others. See TestClients. -->
+            <TRIVET_TIMEOUT>30</TRIVET_TIMEOUT>
+          </environmentVariables>
           <systemPropertyVariables>
             <trivet.libraries>${project.basedir}/../deploy/target/trivet/lib</trivet.libraries>
             <trivet.cache>${project.basedir}/../deploy/target/trivet/trivet.aot</trivet.cache>

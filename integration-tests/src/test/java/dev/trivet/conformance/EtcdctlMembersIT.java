@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.etcd.AlarmRequest;
 import dev.trivet.proto.etcd.AlarmType;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
@@ -184,7 +185,7 @@ final class EtcdctlMembersIT {
   void anAlarmIsListedAndDisarmedAndKeysAreWrittenAgain() throws Exception {
     try (LocalCluster trivet = LocalCluster.at(folder, 1, List.of("-XX:TieredStopAtLevel=1"));
         Playing etcdctl = new Playing(trivet.endpoints(), folder);
-        TrivetClient client = TrivetClient.connect(trivet.endpoints())) {
+        TrivetClient client = TestClients.connect(trivet.endpoints())) {
       trivet.startAll();
       trivet.awaitReady(READY);
       String asked = trivet.endpoints().getFirst();

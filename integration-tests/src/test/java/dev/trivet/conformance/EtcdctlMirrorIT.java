@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.api.etcd.Etcdctl;
 import dev.trivet.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,9 +94,8 @@ final class EtcdctlMirrorIT {
   }
 
   private static ProcessBuilder etcdctl(String endpoint, String command) {
-    ProcessBuilder builder =
-        new ProcessBuilder(
-            ForeignProgram.ETCDCTL.require().toString(), "--endpoints", endpoint, command);
+    ProcessBuilder builder = new ProcessBuilder(Etcdctl.command(endpoint));
+    builder.command().add(command);
     builder.environment().put("ETCDCTL_API", "3");
     return builder;
   }

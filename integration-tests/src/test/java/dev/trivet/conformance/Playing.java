@@ -2,6 +2,7 @@ package dev.trivet.conformance;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.api.etcd.Etcdctl;
 import dev.trivet.foreign.ForeignProgram;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -20,7 +21,6 @@ final class Playing implements AutoCloseable {
 
   private static final long PATIENCE_SECONDS = 40;
 
-  private final String etcdctl;
   private final List<String> endpoints;
   private final Path folder;
   private final Masks masks;
@@ -34,7 +34,7 @@ final class Playing implements AutoCloseable {
    * @param folder for files that commands write; {@code $FOLDER} in scripts
    */
   Playing(List<String> endpoints, Path folder) {
-    this.etcdctl = ForeignProgram.ETCDCTL.require().toString();
+    var _ = ForeignProgram.ETCDCTL.require();
     this.endpoints = List.copyOf(endpoints);
     this.folder = folder;
     this.masks = new Masks(endpoints, folder.toString());
@@ -163,7 +163,7 @@ final class Playing implements AutoCloseable {
   }
 
   private ProcessBuilder builder(String at, String text) {
-    List<String> command = new ArrayList<>(List.of(etcdctl, "--endpoints", at));
+    List<String> command = Etcdctl.command(at);
     Script.words(text).forEach(word -> command.add(expand(word)));
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("ETCDCTL_API", "3");

@@ -11,6 +11,7 @@ import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.FreePorts;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class KubernetesIT {
     try (LocalCluster trivet = LocalCluster.at(folder, 3, List.of())) {
       trivet.startAll();
       trivet.awaitReady(PATIENCE);
-      try (TrivetClient client = TrivetClient.connect(trivet.endpoints());
+      try (TrivetClient client = TestClients.connect(trivet.endpoints());
           ControlPlane plane =
               new ControlPlane(folder.resolve("plane"), address, trivet.endpoints())) {
         plane.start();

@@ -49,7 +49,7 @@ final class BlobsOnThreeNodesIT {
     cluster = LocalCluster.at(folder, 3, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(Duration.ofMinutes(2));
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
     blobs = client.blobs();
     blobs.ensureBucket(BUCKET);
   }
@@ -204,7 +204,7 @@ final class BlobsOnThreeNodesIT {
   }
 
   private TrivetClient only(int node) {
-    return TrivetClient.connect(List.of(cluster.endpoints().get(node)));
+    return TestClients.connect(List.of(cluster.endpoints().get(node)));
   }
 
   private static PutBlobHeader header(String key) {

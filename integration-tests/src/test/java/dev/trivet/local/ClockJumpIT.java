@@ -68,7 +68,7 @@ final class ClockJumpIT {
     cluster = LocalCluster.of(nodes);
     cluster.startAll();
     cluster.awaitReady(READY);
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
   }
 
   @AfterEach

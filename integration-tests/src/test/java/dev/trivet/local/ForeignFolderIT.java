@@ -54,7 +54,7 @@ final class ForeignFolderIT {
         assertThat(foreign.isReady()).isFalse();
         for (NodeProcess node : ours.nodes().subList(0, 2)) {
           put(node, OURS);
-          try (TrivetClient client = TrivetClient.connect(List.of(node.endpoint()))) {
+          try (TrivetClient client = TestClients.connect(List.of(node.endpoint()))) {
             assertThat(client.keys().get(KEY).orElseThrow().getValue()).isEqualTo(OURS);
           }
         }
@@ -87,7 +87,7 @@ final class ForeignFolderIT {
   }
 
   private static void put(NodeProcess node, ByteString value) {
-    try (TrivetClient client = TrivetClient.connect(List.of(node.endpoint()))) {
+    try (TrivetClient client = TestClients.connect(List.of(node.endpoint()))) {
       var _ = client.keys().put(PutRequest.newBuilder().setKey(KEY).setValue(value).build());
     }
   }

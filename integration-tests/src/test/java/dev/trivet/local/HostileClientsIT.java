@@ -68,7 +68,7 @@ final class HostileClientsIT {
     cluster = LocalCluster.at(folder, 3, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(READY);
-    served = TrivetClient.connect(cluster.endpoints());
+    served = TestClients.connect(cluster.endpoints());
   }
 
   @AfterAll

@@ -42,7 +42,7 @@ final class InterruptedCommandsIT {
     cluster = LocalCluster.at(folder, 1, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(PATIENCE);
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
   }
 
   @AfterAll

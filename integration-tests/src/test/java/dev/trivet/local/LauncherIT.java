@@ -37,7 +37,7 @@ final class LauncherIT {
     cluster = LocalCluster.at(folder, 1, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(PATIENCE);
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
   }
 
   @AfterAll

@@ -32,7 +32,7 @@ final class LostDiskIT {
     cluster = LocalCluster.at(folder, 3, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(READY);
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
   }
 
   @AfterAll

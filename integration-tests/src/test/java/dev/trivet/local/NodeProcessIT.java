@@ -107,7 +107,7 @@ final class NodeProcessIT {
           List.of(),
           List.of("--max-request-bytes", "4k", "--max-key-bytes", "100", "--max-txn-ops", "2"));
       cluster.awaitReady(Duration.ofMinutes(1));
-      try (TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+      try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
         ByteString key = ByteString.copyFromUtf8("key");
         RequestOp get =
             RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)).build();

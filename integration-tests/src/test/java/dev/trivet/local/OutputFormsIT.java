@@ -212,7 +212,7 @@ final class OutputFormsIT {
     cluster = LocalCluster.at(folder, 1, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(Duration.ofMinutes(2));
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
     Files.writeString(folder.resolve("file"), "some bytes");
     for (String command :
         List.of(
@@ -335,11 +335,12 @@ final class OutputFormsIT {
     List<String> words = new ArrayList<>();
     for (String word : Arrays.asList(command.split(" +"))) {
       words.add(
-          word.replace("FILE", folder.resolve("file").toString())
-              .replace("SCRATCH", folder.toString())
-              .replace("SNAPSHOT", folder.resolve("snapshot").toString())
-              .replace("REVISION", Long.toString(revision()))
-              .replace('_', ' '));
+          word.equals("REVISION")
+              ? Long.toString(revision())
+              : word.replace("FILE", folder.resolve("file").toString())
+                  .replace("SCRATCH", folder.toString())
+                  .replace("SNAPSHOT", folder.resolve("snapshot").toString())
+                  .replace('_', ' '));
     }
     String first = words.getFirst();
     if (!List.of("version", "completion").contains(first)

@@ -34,7 +34,7 @@ final class SnapshotOnThreeNodesIT {
     RangeResponse saved;
     SnapshotFile.About about;
     try (LocalCluster cluster = start("old");
-        TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+        TrivetClient client = TestClients.connect(cluster.endpoints())) {
       for (int i = 0; i < KEYS; i++) {
         var _ = client.keys().put(put(i % (KEYS - 20), i));
       }
@@ -45,7 +45,7 @@ final class SnapshotOnThreeNodesIT {
     assertThat(SnapshotFile.verify(file)).isEqualTo(about);
 
     try (LocalCluster cluster = start("new");
-        TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+        TrivetClient client = TestClients.connect(cluster.endpoints())) {
       assertThatThrownBy(
               () ->
                   client

@@ -197,7 +197,7 @@ final class StorageAccessIT {
   }
 
   private TrivetClient client(String user) {
-    return TrivetClient.builder(cluster.endpoints()).user(user, "p").connect();
+    return TestClients.builder(cluster.endpoints()).user(user, "p").connect();
   }
 
   private String ok(String user, String command) {

@@ -105,7 +105,7 @@ final class TlsClientIT {
   @Test
   void aNodeIsTrustedByItsAuthorityAlone() {
     try (TrivetClient trusting = client(authority).connect();
-        TrivetClient distrustful = client(foreign).connect()) {
+        TrivetClient distrustful = client(foreign).deadline(TrivetClient.DEADLINE).connect()) {
       var _ = trusting.keys().put(text("k"), text("v"));
 
       assertThat(trusting.keys().get(text("k"))).isPresent();
@@ -244,7 +244,7 @@ final class TlsClientIT {
   }
 
   private TrivetClient.Builder client(List<String> endpoints, TestCertificates trusted) {
-    return TrivetClient.builder(endpoints)
+    return TestClients.builder(endpoints)
         .trust(trusted.authority())
         .certificate(authority.certificate("client"), authority.key("client"));
   }

@@ -181,7 +181,7 @@ final class UsersOnThreeNodesIT {
 
   @Test
   void whoSaysNotWhoItIsIsRefused() {
-    try (TrivetClient nobody = TrivetClient.connect(cluster.endpoints())) {
+    try (TrivetClient nobody = TestClients.connect(cluster.endpoints())) {
       assertThatThrownBy(() -> nobody.keys().put(text("a/x"), text("1")))
           .isInstanceOfSatisfying(
               TrivetException.class, e -> assertThat(e.code().exitCode()).isEqualTo(6));
@@ -319,10 +319,7 @@ final class UsersOnThreeNodesIT {
   }
 
   private static TrivetClient client(List<String> endpoints, String user, String password) {
-    return TrivetClient.builder(endpoints)
-        .deadline(Duration.ofSeconds(20))
-        .user(user, password)
-        .connect();
+    return TestClients.builder(endpoints).user(user, password).connect();
   }
 
   private TrivetClient patient(String user, String password) {

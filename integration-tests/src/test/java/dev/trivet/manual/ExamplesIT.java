@@ -17,6 +17,7 @@ import dev.trivet.examples.PutAndGet;
 import dev.trivet.examples.WatchPrefix;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.mount.VolumeMount;
 import dev.trivet.proto.etcd.TxnResponse;
 import java.io.IOException;
@@ -120,7 +121,7 @@ final class ExamplesIT {
   void aVolumeIsMountedFromJava() throws IOException {
     Assumptions.assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     Path mountpoint = Files.createDirectory(directory.resolve("mount"));
-    try (TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+    try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
       MountFromJava.writeGreeting(client, mountpoint);
 
       assertThat(mountpoint).isEmptyDirectory();

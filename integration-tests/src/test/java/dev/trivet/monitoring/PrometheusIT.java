@@ -12,6 +12,7 @@ import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.backup.BackupsGrpc;
 import dev.trivet.proto.backup.RunUpdate;
 import java.io.IOException;
@@ -82,7 +83,7 @@ final class PrometheusIT {
   }
 
   private void recordABackup() {
-    try (TrivetClient client = TrivetClient.connect(cluster.nodes.endpoints())) {
+    try (TrivetClient client = TestClients.connect(cluster.nodes.endpoints())) {
       for (RunUpdate.Step step : List.of(RunUpdate.Step.RENEW, RunUpdate.Step.END)) {
         var _ =
             BackupsGrpc.newBlockingStub(client.channel())

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.etcd.PutRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -65,7 +66,7 @@ final class FullDisksIT {
       }
       cluster.startAll();
       cluster.awaitReady(Duration.ofMinutes(3));
-      try (TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+      try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
         client.volumes().create("v", 0, false);
         Path at = Files.createDirectory(directory.resolve("at"));
         try (VolumeMount _ = VolumeMount.open(client, "v", at, "test", Duration.ofSeconds(15))) {

@@ -11,6 +11,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.Sweeper;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.replicate.CommandLog;
@@ -47,7 +48,7 @@ final class InProcessNode implements AutoCloseable {
     cleaner =
         new Cleaner(
             node.store, countingLog(), node.extents, DiskSpace.UNKNOWN, clock, CleanerPolicy.EAGER);
-    client = TrivetClient.connect(endpoints());
+    client = TestClients.connect(endpoints());
     // On a loaded machine the first connection can take longer than the client's deadline.
     await()
         .atMost(Duration.ofMinutes(2))

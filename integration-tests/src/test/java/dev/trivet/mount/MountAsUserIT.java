@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthRoleAddRequest;
@@ -107,10 +108,7 @@ final class MountAsUserIT {
   }
 
   private static TrivetClient user(LocalCluster cluster, String name) {
-    return TrivetClient.builder(cluster.endpoints())
-        .deadline(Duration.ofSeconds(20))
-        .user(name, name)
-        .connect();
+    return TestClients.builder(cluster.endpoints()).user(name, name).connect();
   }
 
   private static void turnOn(AuthGrpc.AuthBlockingStub users) {

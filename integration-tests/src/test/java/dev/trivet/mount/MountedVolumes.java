@@ -4,6 +4,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.local.LocalCluster;
+import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,7 +43,7 @@ abstract class MountedVolumes {
     cluster = LocalCluster.at(folder, 3, List.of());
     cluster.startAll();
     cluster.awaitReady(READY);
-    client = TrivetClient.connect(cluster.endpoints());
+    client = TestClients.connect(cluster.endpoints());
   }
 
   @AfterAll

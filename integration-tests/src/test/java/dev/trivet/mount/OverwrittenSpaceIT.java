@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -38,7 +39,7 @@ final class OverwrittenSpaceIT {
       cluster.awaitReady(LIMIT);
       Path extents = directory.resolve("n1/extents");
       Path at = Files.createDirectory(directory.resolve("at"));
-      try (TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+      try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
         client.volumes().create("v", 0, false);
         byte[] content;
         try (VolumeMount _ = VolumeMount.open(client, "v", at, "host7, process 1")) {

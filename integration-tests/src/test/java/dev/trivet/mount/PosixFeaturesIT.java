@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.proto.log.Durability;
@@ -117,7 +118,7 @@ final class PosixFeaturesIT {
   void theDockerDriverMountsWithTheOptionsThatAVolumeWasCreatedWith() throws Exception {
     ForeignProgram.CURL.require();
     Path root = Files.createDirectory(directory.resolve("driver"));
-    TrivetClient client = TrivetClient.connect(node.endpoints());
+    TrivetClient client = TestClients.connect(node.endpoints());
     try (VolumePlugin _ = VolumePlugin.start(directory.resolve("driver.sock"), root, client)) {
       for (String options :
           List.of("'plain', 'Opts': {'ro': 'no'}", "'both', 'Opts': {'ro': 'True', 'suid': ''}")) {

@@ -12,6 +12,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.ReadFileRequest;
@@ -174,7 +175,7 @@ final class VolumeSnapshotsIT {
             + socket
             + " http://localhost/VolumeDriver.Create -d"
             + " '{\"Name\":\"staging\",\"Opts\":{\"from\":\"production@nightly\",\"snapshots\":\"daily=7\"}}'";
-    TrivetClient driversClient = TrivetClient.connect(cluster.endpoints());
+    TrivetClient driversClient = TestClients.connect(cluster.endpoints());
     try (VolumePlugin _ = VolumePlugin.start(socket, directory.resolve("driver"), driversClient)) {
       assertThat(shell(directory, create)).containsPattern("\"Err\": ?\"\"");
       trivet("volume snapshot rm production@nightly");

@@ -12,6 +12,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.etcd.Permission;
 import java.io.IOException;
@@ -77,7 +78,7 @@ final class S3ToolsIT {
       cluster.start(node, List.of(), List.of("--access-key-secret", secret));
     }
     cluster.awaitReady(Duration.ofMinutes(3));
-    try (TrivetClient client = TrivetClient.connect(cluster.endpoints())) {
+    try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
       Access access = client.access();
       access.addUser("root", "p");
       access.grantRole("root", "root");
@@ -175,8 +176,7 @@ final class S3ToolsIT {
     String script = Files.readString(HOW_TO).split("```python\n", -1)[1].split("```", -1)[0];
     String file = Files.writeString(directory.resolve("count.py"), script).toString();
     try (S3Client s3 = sdk(0);
-        TrivetClient client =
-            TrivetClient.builder(cluster.endpoints()).user("app", "p").connect()) {
+        TrivetClient client = TestClients.builder(cluster.endpoints()).user("app", "p").connect()) {
       s3.createBucket(b -> b.bucket("texts"));
       s3.putObject(b -> b.bucket("texts").key("poem"), RequestBody.fromString("so much depends"));
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.Ports;
+import dev.trivet.api.etcd.Etcdctl;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.foreign.TestCertificates;
 import dev.trivet.node.bootstrap.InitialMember;
@@ -24,7 +25,6 @@ import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterAll;
@@ -206,9 +206,7 @@ final class CertificateUsersTest {
   }
 
   private List<String> command(String name, String... arguments) {
-    List<String> command = new ArrayList<>();
-    command.add(ForeignProgram.ETCDCTL.require().toString());
-    command.addAll(List.of("--endpoints", "https://" + initialMember.addresses().client()));
+    List<String> command = Etcdctl.command("https://" + initialMember.addresses().client());
     command.addAll(List.of("--cacert", authority.authority().toString()));
     command.addAll(List.of("--cert", authority.certificate(name).toString()));
     command.addAll(List.of("--key", authority.key(name).toString()));

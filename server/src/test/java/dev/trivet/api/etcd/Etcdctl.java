@@ -11,14 +11,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Debian's etcdctl, an unmodified client of etcd. */
-final class Etcdctl {
-  private final String program;
+public final class Etcdctl {
   private final String endpoints;
 
   /** A test that needs it is skipped where it is not installed. */
   Etcdctl(String endpoints) {
-    program = ForeignProgram.ETCDCTL.require().toString();
+    var _ = ForeignProgram.ETCDCTL.require();
     this.endpoints = endpoints;
+  }
+
+  /** The start of a command line, to which the caller adds its arguments. */
+  public static List<String> command(String endpoints) {
+    String program = ForeignProgram.ETCDCTL.require().toString();
+    // The defaults are 2 s and 5 s. A login on a cold JVM beside another test can take longer.
+    return new ArrayList<>(
+        List.of(program, "--endpoints", endpoints, "--dial-timeout=20s", "--command-timeout=20s"));
   }
 
   /** What a command that succeeded printed. */
@@ -89,9 +96,7 @@ final class Etcdctl {
   }
 
   private ProcessBuilder builder(String... arguments) {
-    List<String> command = new ArrayList<>(List.of(program, "--endpoints", endpoints));
-    // The defaults are 2 s and 5 s. A login on a cold JVM beside another test can take longer.
-    command.addAll(List.of("--dial-timeout=20s", "--command-timeout=20s"));
+    List<String> command = command(endpoints);
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("ETCDCTL_API", "3");
