@@ -2,9 +2,12 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +22,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class FuzzIT {
   private static final int RUNS = Integer.getInteger("trivet.fuzz.runs", 10_000);
   private static final int SEED = Integer.getInteger("trivet.fuzz.seed", 1);
+
+  /** What the targets use. Jazzer reads every class on its path before it starts. */
+  private static final Pattern NEEDED =
+      Pattern.compile(
+          "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api");
 
   static Stream<Arguments> targets() {
     return Stream.of(
@@ -44,7 +52,7 @@ final class FuzzIT {
             "-XX:+EnableDynamicAgentLoading",
             "--enable-native-access=ALL-UNNAMED",
             "-cp",
-            System.getProperty("java.class.path"),
+            classPath(),
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + target.getName(),
             "--instrumentation_includes=dev.trivet.api.s3.**",
@@ -52,11 +60,21 @@ final class FuzzIT {
             "-seed=" + SEED,
             "-runs=" + RUNS,
             "-max_len=2048",
+            // -Xmx is the limit. libFuzzer would check the peak RSS, which Linux passes on from
+            // this process to its children.
+            "-rss_limit_mb=0",
             corpus.toString());
 
     String output =
         ChildProcess.run(jazzer.directory(directory.toFile()), directory.resolve("output"));
 
     assertThat(output).contains("Instrumented dev.trivet.api.s3.", "Done " + RUNS + " runs");
+  }
+
+  private static String classPath() {
+    return Pattern.compile(File.pathSeparator)
+        .splitAsStream(System.getProperty("java.class.path"))
+        .filter(NEEDED.asPredicate())
+        .collect(Collectors.joining(File.pathSeparator));
   }
 }
