@@ -457,6 +457,8 @@
             <argLine>${trivet.jvm.flags} -Xmx1g</argLine>
             <!-- Tests spend a third of their time waiting for elections, leases and disks. -->
             <forkCount>2</forkCount>
+            <!-- The default is the order of the directory, which differs between machines. -->
+            <runOrder>alphabetical</runOrder>
             <excludedGroups>${trivet.excluded.tags}</excludedGroups>
             <systemPropertyVariables>
               <trivet.programs>${trivet.programs}</trivet.programs>
@@ -479,6 +481,7 @@
             <trimStackTrace>false</trimStackTrace>
             <argLine>${trivet.jvm.flags} -Xmx1g</argLine>
             <forkCount>2</forkCount>
+            <runOrder>alphabetical</runOrder>
             <excludedGroups>${trivet.excluded.tags}</excludedGroups>
             <systemPropertyVariables>
               <trivet.programs>${trivet.programs}</trivet.programs>
