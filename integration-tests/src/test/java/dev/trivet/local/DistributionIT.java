@@ -25,9 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The libraries, Java runtime and launcher that the image and the archive ship. */
 final class DistributionIT {
-  private static final Path LIBRARIES =
-      Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib"));
-
   /** Where an ELF header names its machine, and two of the values. */
   private static final int MACHINE_OFFSET = 18;
 
@@ -87,7 +84,7 @@ final class DistributionIT {
   }
 
   private static List<Path> jars() throws IOException {
-    try (Stream<Path> files = Files.list(LIBRARIES)) {
+    try (Stream<Path> files = Files.list(TestDistribution.LIBRARIES)) {
       return files.filter(file -> file.toString().endsWith(".jar")).toList();
     }
   }

@@ -1,35 +1,26 @@
 package dev.trivet.local;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.List;
 
-/** An unpacked distribution: the real launcher, and one jar that points to the test class path. */
+/** An unpacked distribution: the real launcher, with links to the built libraries and caches. */
 public final class TestDistribution {
+  static final Path LIBRARIES =
+      Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib"));
+
   private TestDistribution() {}
 
   public static void install(Path directory) throws IOException {
-    Path libraries = Files.createDirectories(directory.resolve("lib"));
+    Files.createDirectories(directory);
     Files.copy(
         Path.of("../trivet"), directory.resolve("trivet"), StandardCopyOption.COPY_ATTRIBUTES);
     Files.createSymbolicLink(directory.resolve("deploy"), Path.of("../deploy").toRealPath());
-    Manifest manifest = new Manifest();
-    manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-    manifest
-        .getMainAttributes()
-        .put(
-            Attributes.Name.CLASS_PATH,
-            Pattern.compile(File.pathSeparator)
-                .splitAsStream(System.getProperty("java.class.path"))
-                .map(entry -> Path.of(entry).toUri().toString())
-                .collect(Collectors.joining(" ")));
-    new JarOutputStream(Files.newOutputStream(libraries.resolve("all.jar")), manifest).close();
+    for (String name : List.of("lib", "commands.aot", "trivet.aot")) {
+      Files.createSymbolicLink(
+          directory.resolve(name), LIBRARIES.toRealPath().resolveSibling(name));
+    }
   }
 }
