@@ -25,8 +25,8 @@ public final class Main {
     } else if (Set.of("mount", "volume-plugin").contains(Cli.commandName(arguments))) {
       CompilerPriority.lower();
     }
-    // A node does not wait for thirty other commands to be looked through.
-    CommandLine commands = isServe ? serveAlone() : forCommand(Cli.commandName(arguments));
+    // A node does not even load the classes of the other commands.
+    CommandLine commands = isServe ? serveAlone() : commandLineFor(arguments);
     System.exit(Cli.execute(commands, arguments, Main::all));
   }
 
@@ -35,24 +35,14 @@ public final class Main {
   }
 
   static CommandLine all() {
-    return withSwarm(withoutSwarm());
+    return commandLineFor();
   }
 
-  /** Other commands start without loading the swarm commands. Help and completion list them. */
-  private static CommandLine forCommand(String name) {
-    CommandLine commands = withoutSwarm();
-    boolean isOther = commands.getSubcommands().containsKey(name) && !name.equals("completion");
-    return isOther ? commands : withSwarm(commands);
-  }
-
-  private static CommandLine withSwarm(CommandLine commands) {
-    return Cli.add(commands, new SwarmCommand());
-  }
-
-  private static CommandLine withoutSwarm() {
+  static CommandLine commandLineFor(String... arguments) {
     List<Object> more = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
     more.addAll(LauncherCommands.all());
-    return Cli.addBelow(Cli.commandLineWith(more), "cluster", new RecoverCommand());
+    more.add(new SwarmCommand());
+    return Cli.addBelow(Cli.commandLineFor(more, arguments), "cluster", new RecoverCommand());
   }
 
   /**

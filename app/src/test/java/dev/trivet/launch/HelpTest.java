@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -64,6 +65,33 @@ final class HelpTest {
   void theLaunchersCommandsAreListed() {
     assertThat(Main.all().getUsageMessage())
         .contains("\n  test ", "\n  chaos ", "\n  aot-cache, rehearse ");
+  }
+
+  @Test
+  void aCommandThatIsBuiltAloneHasTheSameSubcommandsAndOptions() {
+    Main.all()
+        .getSubcommands()
+        .forEach(
+            (name, command) ->
+                assertThat(helpOf(Main.commandLineFor(name).getSubcommands().get(name)))
+                    .as(name)
+                    .isEqualTo(helpOf(command)));
+  }
+
+  @Test
+  void onlyHelpCompletionAndUnknownNamesBuildEveryCommand() {
+    assertThat(Main.commandLineFor("--config", "file", "volume", "ls").getSubcommands())
+        .containsOnlyKeys("volume");
+    for (String name : List.of("--help", "completion", "volme")) {
+      assertThat(Main.commandLineFor(name).getSubcommands()).as(name).containsKeys("get", "swarm");
+    }
+  }
+
+  private static List<String> helpOf(@Nullable CommandLine command) {
+    assertThat(command).isNotNull();
+    return Stream.concat(Stream.of(command), Commands.below(command))
+        .map(CommandLine::getUsageMessage)
+        .toList();
   }
 
   /** Splits a command line as a shell does, up to the first pipe or redirection. */

@@ -2,16 +2,14 @@ package dev.trivet.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
@@ -24,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import picocli.CommandLine;
 
 /** Node processes, a client, and the command line for them. */
 final class TestCluster implements AutoCloseable {
@@ -56,11 +53,8 @@ final class TestCluster implements AutoCloseable {
 
   /** Runs a command that needs no cluster, in this process. Spaces separate its words. */
   static Result offline(String command) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    CommandLine cli = Cli.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
-    int code = Cli.execute(cli, command.strip().split(" +"), Cli::commandLine);
-    return new Result(code, out.toString(), err.toString());
+    CommandRun run = CommandRun.of(command.strip().split(" +"));
+    return new Result(run.code(), run.out(), run.err());
   }
 
   /** Returns the output of a command that must succeed. */

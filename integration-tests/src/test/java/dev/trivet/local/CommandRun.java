@@ -11,7 +11,7 @@ public record CommandRun(int code, String out, String err) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     CommandLine commandLine =
-        Cli.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+        Cli.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     int code = Cli.execute(commandLine, arguments, Cli::commandLine);
     return new CommandRun(code, out.toString(), err.toString());
   }

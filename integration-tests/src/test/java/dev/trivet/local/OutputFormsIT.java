@@ -360,6 +360,7 @@ final class OutputFormsIT {
   private static CommandRun execute(List<String> words) throws InterruptedException {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
+    String[] arguments = words.toArray(String[]::new);
     int[] code = {-1};
     Thread command =
         Thread.ofPlatform()
@@ -367,10 +368,10 @@ final class OutputFormsIT {
                 () ->
                     code[0] =
                         Cli.execute(
-                            Cli.commandLine()
+                            Cli.commandLineFor(arguments)
                                 .setOut(new PrintWriter(out))
                                 .setErr(new PrintWriter(err)),
-                            words.toArray(String[]::new),
+                            arguments,
                             Cli::commandLine));
     if (words.getFirst().equals("lock")) {
       await().atMost(Duration.ofMinutes(1)).until(() -> out.toString().contains("\n"));

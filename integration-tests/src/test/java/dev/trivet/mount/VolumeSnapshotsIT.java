@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
@@ -18,8 +18,6 @@ import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** Snapshots, clones and rollbacks through the command line, real mounts and the driver. */
 @Timeout(value = 480, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -211,12 +208,9 @@ final class VolumeSnapshotsIT {
   private static String trivet(String command) {
     List<String> arguments = new ArrayList<>(List.of(command.split(" ")));
     arguments.add("--endpoints=" + String.join(",", cluster.endpoints()));
-    StringWriter output = new StringWriter();
-    CommandLine commandLine =
-        Cli.commandLine().setOut(new PrintWriter(output)).setErr(new PrintWriter(output));
-    int code = Cli.execute(commandLine, arguments.toArray(String[]::new), Cli::commandLine);
-    assertThat(code).as("%s: %s", command, output).isZero();
-    return output.toString();
+    CommandRun run = CommandRun.of(arguments.toArray(String[]::new));
+    assertThat(run.code()).as("%s: %s", command, run).isZero();
+    return run.out() + run.err();
   }
 
   private static String shell(VolumeMount mount, String script) throws Exception {

@@ -6,18 +6,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.Ports;
-import dev.trivet.cli.Cli;
 import dev.trivet.client.Access;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.etcd.Permission;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -271,10 +268,9 @@ final class S3ToolsIT {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(
         List.of("--access-key-id", key.getAccessKeyId(), "--secret-key-file", secret.toString()));
-    StringWriter out = new StringWriter();
-    CommandLine command = Cli.commandLine().setOut(new PrintWriter(out));
-    assertThat(Cli.execute(command, all.toArray(String[]::new), Cli::commandLine)).isZero();
-    return out.toString().strip();
+    CommandRun run = CommandRun.of(all.toArray(String[]::new));
+    assertThat(run.code()).as(run.err()).isZero();
+    return run.out().strip();
   }
 
   private void runScript(ForeignProgram program, String script, int node) throws Exception {

@@ -33,7 +33,6 @@ import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -59,11 +58,28 @@ public final class Cli {
     return commandLine(commands());
   }
 
-  /** The root command with the client's subcommands, followed by {@code more}. */
-  public static CommandLine commandLineWith(List<?> more) {
+  /** As {@link #commandLineFor(List, String...)}, with the client's subcommands alone. */
+  public static CommandLine commandLineFor(String... arguments) {
+    return commandLineFor(List.of(), arguments);
+  }
+
+  /**
+   * The root command with only the subcommand that the arguments name, because building all of them
+   * takes longer than most commands run. Help, completion and an unknown name get all of them.
+   *
+   * @param more subcommands to list after the client's
+   */
+  public static CommandLine commandLineFor(List<?> more, String... arguments) {
     List<Object> all = new ArrayList<>(commands());
     all.addAll(more);
-    return commandLine(all);
+    String name = commandName(arguments);
+    return commandLine(
+        all.stream()
+            .filter(command -> !(command instanceof CompletionCommand))
+            .filter(command -> command.getClass().getAnnotation(Command.class).name().equals(name))
+            .findFirst()
+            .map(List::of)
+            .orElse(all));
   }
 
   /** The root command with only these subcommands. */
@@ -75,14 +91,13 @@ public final class Cli {
     return configure(root);
   }
 
-  /** Adds a command to the root. */
-  public static CommandLine add(CommandLine root, Object command) {
-    return configure(root.addSubcommand(command));
-  }
-
-  /** Adds a subcommand to one of the root's commands. */
+  /** Adds a subcommand to one of the root's commands, if the root has that command. */
   public static CommandLine addBelow(CommandLine root, String parent, Object command) {
-    Objects.requireNonNull(root.getSubcommands().get(parent), parent).addSubcommand(command);
+    CommandLine found = root.getSubcommands().get(parent);
+    if (found == null) {
+      return root;
+    }
+    found.addSubcommand(command);
     return configure(root);
   }
 
@@ -131,7 +146,7 @@ public final class Cli {
 
   /** Runs the program and ends the process with the exit code. */
   public static void main(String[] arguments) {
-    System.exit(execute(commandLine(), arguments, Cli::commandLine));
+    System.exit(execute(commandLineFor(arguments), arguments, Cli::commandLine));
   }
 
   /** Whether a node is to run. The file of settings may be named before the command. */

@@ -35,7 +35,7 @@ public final class CommandUse {
 
   private int run(PrintWriter to, Map<String, String> environment, String... arguments) {
     return Cli.execute(
-        Cli.commandLine().setOut(to).setErr(new PrintWriter(err)),
+        Cli.commandLineFor(arguments).setOut(to).setErr(new PrintWriter(err)),
         arguments,
         environment,
         Cli::commandLine);
