@@ -123,7 +123,16 @@ make_certificates() {
   openssl req -x509 -newkey rsa:2048 -nodes -days 200 -subj "/CN=trivet CA" -keyout "$work/ca.key" -out "$work/ca.pem"
   openssl req -newkey rsa:2048 -nodes -subj /CN=trivet-node -keyout "$work/node.key" -out "$work/node.csr"
   echo "subjectAltName=IP:$LAB_NET.1,IP:$LAB_NET.2,IP:$LAB_NET.3" >"$work/names"
-  openssl x509 -req -in "$work/node.csr" -CA "$work/ca.pem" -CAkey "$work/ca.key" -CAcreateserial -days 100 -extfile "$work/names" -out "$work/node.pem"
+  sign_certificate 100 >"$work/node.pem"
+}
+sign_certificate() { # sign_certificate DAYS
+  openssl x509 -req -in "$work/node.csr" -CA "$work/ca.pem" -CAkey "$work/ca.key" -CAcreateserial -days "$1" -extfile "$work/names"
+}
+store_certificates() { # as an operator with a CA of their own does
+  make_certificates 2>"$work/openssl" || { cat "$work/openssl"; fail "openssl made no certificates"; }
+  secret trivet-ca-1 <"$work/ca.pem"
+  secret trivet-cert-1 <"$work/node.pem"
+  secret trivet-key-1 <"$work/node.key"
 }
 
 set_up_auth() { POST_TIMEOUT=30 post 1 "auth/$1" "$2" >/dev/null || fail "auth/$1 failed"; }
@@ -136,11 +145,8 @@ deploy_by_hand() {
   export TRIVET_STACK_IMAGE TRIVET_STACK_HOST_1=$LAB_NET.1 TRIVET_STACK_HOST_2=$LAB_NET.2 TRIVET_STACK_HOST_3=$LAB_NET.3
   export TRIVET_CACERT=$work/ca.pem TRIVET_USER=root TRIVET_PASSWORD=root-password
   for i in 1 2 3; do on 1 node update --label-add "trivet=$i" "n$i" >/dev/null; done
-  make_certificates 2>"$work/openssl" || { cat "$work/openssl"; fail "openssl made no certificates"; }
+  store_certificates
   head -c 32 /dev/urandom | base64 | secret trivet-secret-1
-  secret trivet-ca-1 <"$work/ca.pem"
-  secret trivet-cert-1 <"$work/node.pem"
-  secret trivet-key-1 <"$work/node.key"
   printf volumes-password | secret trivet-volumes-1
   on 1 stack deploy --resolve-image never -c "$files/stack.yml" -c "$files/stack-tls.yml" trivet
   within 240 "the cluster is healthy" is_healthy
