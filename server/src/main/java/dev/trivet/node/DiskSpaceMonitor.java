@@ -92,8 +92,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     try (ReadView view = store.view()) {
       raised = SpaceAlarms.members(view);
     }
-    boolean isRaised = raised.contains(self.id());
-    measure(isRaised);
+    // The steps below propose the alarm's state again, so they must see what this round decided.
+    boolean isRaised = updateAlarm(raised.contains(self.id()));
     if (log.leadership().isSelf()) {
       for (long member : raised) {
         if (!isMember(member)) {
@@ -132,7 +132,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     return members.get().stream().anyMatch(member -> member.id() == id);
   }
 
-  private void measure(boolean isRaised)
+  /** Raises or clears this node's alarm if necessary, and returns whether it is raised now. */
+  private boolean updateAlarm(boolean isRaised)
       throws InterruptedException, ExecutionException, TimeoutException {
     long live = store.size().live();
     long usable = store.usableBytes();
@@ -145,14 +146,18 @@ final class DiskSpaceMonitor implements AutoCloseable {
           usable,
           limits.reserveBytes());
       propose(self.id(), true);
-    } else if (isRaised && limits.hasRoom(live, usable)) {
+      return true;
+    }
+    if (isRaised && limits.hasRoom(live, usable)) {
       LOG.info(
           getMarker("SpaceWatch.space-again-the-store-holds-bytes-the-disk-has-left"),
           "space again: the store holds {} bytes, the disk has {} left",
           live,
           usable);
       propose(self.id(), false);
+      return false;
     }
+    return isRaised;
   }
 
   private void reclaim() {

@@ -50,7 +50,6 @@ final class DiskSpaceMonitorTest {
 
   @Test
   void theAlarmEndsWhenThereIsRoomThoughNothingCouldBeGivenBack() throws Exception {
-    round(FULL);
     assertThatThrownBy(() -> round(FULL)).isInstanceOf(StoreException.class);
     assertThat(alarms()).containsExactly(SELF.id());
 
@@ -69,7 +68,7 @@ final class DiskSpaceMonitorTest {
   /** Its alarm is lowered by the leader, and it must not raise it again. */
   @Test
   void aNodeThatWasRemovedStopsTheWritesOfTheOthersNoMore() throws Exception {
-    round(FULL);
+    assertThatThrownBy(() -> round(FULL)).isInstanceOf(StoreException.class);
 
     assertThatThrownBy(() -> round(FULL, List.of())).isInstanceOf(StoreException.class);
 
@@ -89,6 +88,18 @@ final class DiskSpaceMonitorTest {
 
     assertThat(snapshots).hasValue(1);
     assertThat(alarms()).isEmpty();
+  }
+
+  /** A disk that is below its reserve is nearly full too. */
+  @Test
+  void purgingTheLogDoesNotClearTheAlarmThatTheSameRoundRaised() {
+    DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(1 << 30, 1 << 20, 256 << 20));
+    try (DiskSpaceMonitor diskSpaceMonitor =
+        new DiskSpaceMonitor(log, () -> {}, () -> List.of(SELF), store, SELF, FULL, disk)) {
+      assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
+    }
+
+    assertThat(alarms()).containsExactly(SELF.id());
   }
 
   private void round(SpaceLimits limits) throws Exception {
