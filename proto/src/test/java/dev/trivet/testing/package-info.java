@@ -1,0 +1,5 @@
+/** Settings for the tests of every module. */
+@NullMarked
+package dev.trivet.testing;
+
+import org.jspecify.annotations.NullMarked;
