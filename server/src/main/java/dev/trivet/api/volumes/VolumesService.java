@@ -1,18 +1,13 @@
 package dev.trivet.api.volumes;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.AuthInterceptor;
-import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.Statuses;
-import dev.trivet.api.edge.StreamLimit;
 import dev.trivet.api.port.NonBlockingService;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.api.space.SpaceMonitor;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.AttributesResponse;
 import dev.trivet.proto.api.CloseSessionRequest;
@@ -40,7 +35,6 @@ import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
-import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.XattrList;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
@@ -60,10 +54,8 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.volumes.HoleSearch;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -74,40 +66,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Trivet's service Volumes. Files are read by a session that holds the volume. A read is
- * linearizable unless it names a log index that this node has applied (docs/adr/0005).
+ * The gRPC service Volumes. It proposes the commands for volumes and their sessions, and passes
+ * reads of files to {@link FileReads}.
  *
  * <p>Mutate is called on the event loop. The other methods may block and run on virtual threads.
  */
 public final class VolumesService extends VolumesGrpc.VolumesImplBase
     implements NonBlockingService {
-  private static final int MAX_ENTRIES = 1000;
-  private static final int ENTRIES_AT_ONCE = 100;
-
-  /** A page of a directory ends behind the entries that go beyond this. */
-  private static final int FULL_PAGE_BYTES = 1 << 20;
-
-  private static final int MAX_RANGE_BYTES = 1 << 20;
-
-  /** The bytes that all ReadRange calls together may be assembling. */
-  private static final int ALL_RANGES_BYTES = 32 << 20;
-
-  private final Semaphore rangeBytes = new Semaphore(ALL_RANGES_BYTES, true);
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
   private final SpaceMonitor space;
   private final SpaceGate gate;
   private final ExtentCheck extentCheck;
-  private final StreamLimit downloads = new StreamLimit();
+  private final FileReads files;
   private final RandomGenerator random;
   private final AuthInterceptor authInterceptor;
   private final IntSupplier featureLevel;
@@ -132,6 +110,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     this.extents = extents;
     this.space = space;
     this.extentCheck = new ExtentCheck(log, store, extents);
+    this.files = new FileReads(log, store, extents, authInterceptor);
     this.gate = new SpaceGate(log, store, space);
     this.random = random;
   }
@@ -301,137 +280,39 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void lookup(LookupRequest request, StreamObserver<AttributesResponse> observer) {
-    read(
-        observer,
-        request.getMinIndex(),
-        view -> {
-          VolumeView files = files(view, request.getSessionId(), request.getVolume());
-          return AttributesResponse.newBuilder()
-              .setAttributes(
-                  VolumeQueries.lookup(
-                      files.rows(), files.id(), request.getParent(), request.getName()))
-              .build();
-        });
+    Calls.answer(observer, () -> files.lookup(request));
   }
 
   @Override
   public void getAttributes(
       GetAttributesRequest request, StreamObserver<AttributesResponse> observer) {
-    read(
-        observer,
-        request.getMinIndex(),
-        view -> {
-          VolumeView files = files(view, request.getSessionId(), request.getVolume());
-          return AttributesResponse.newBuilder()
-              .setAttributes(VolumeQueries.attributes(files.rows(), files.id(), request.getInode()))
-              .build();
-        });
+    Calls.answer(observer, () -> files.attributes(request));
   }
 
   @Override
   public void getXattrs(GetAttributesRequest request, StreamObserver<XattrList> observer) {
-    read(
-        observer,
-        request.getMinIndex(),
-        view -> {
-          VolumeView files = files(view, request.getSessionId(), request.getVolume());
-          return VolumeQueries.xattrs(files.rows(), files.id(), request.getInode()).toMessage();
-        });
+    Calls.answer(observer, () -> files.xattrs(request));
   }
 
   @Override
   public void seek(SeekRequest request, StreamObserver<SeekResponse> observer) {
-    read(
-        observer,
-        request.getMinIndex(),
-        view -> {
-          VolumeView files = files(view, request.getSessionId(), request.getVolume());
-          HoleSearch.Result found =
-              HoleSearch.find(
-                  files.rows(),
-                  files.id(),
-                  request.getInode(),
-                  request.getOffset(),
-                  request.getHole());
-          return SeekResponse.newBuilder()
-              .setOffset(found.offset())
-              .setMore(found.isUnfinished())
-              .build();
-        });
+    Calls.answer(observer, () -> files.seek(request));
   }
 
   @Override
   public void readDirectory(
       ReadDirectoryRequest request, StreamObserver<ReadDirectoryResponse> observer) {
-    read(observer, request.getMinIndex(), view -> page(view, request));
-  }
-
-  private ReadDirectoryResponse page(Rows rows, ReadDirectoryRequest request) {
-    VolumeView files = files(rows, request.getSessionId(), request.getVolume());
-    int limit = request.getLimit() <= 0 ? MAX_ENTRIES : Math.min(request.getLimit(), MAX_ENTRIES);
-    ReadDirectoryResponse.Builder page = ReadDirectoryResponse.newBuilder();
-    ByteString after = request.getAfterName();
-    long bytes = 0;
-    boolean hasMore = true;
-    while (hasMore && page.getEntriesCount() < limit && bytes < FULL_PAGE_BYTES) {
-      VolumeQueries.Page next =
-          VolumeQueries.readDirectory(
-              files.rows(),
-              files.id(),
-              request.getInode(),
-              after,
-              Math.min(ENTRIES_AT_ONCE, limit - page.getEntriesCount()));
-      for (DirectoryEntry entry : next.entries()) {
-        page.addEntries(entry);
-        bytes += entry.getSerializedSize();
-        after = entry.getName();
-      }
-      hasMore = next.more();
-      page.setParent(next.parent());
-    }
-    return page.setMore(hasMore).build();
-  }
-
-  @Override
-  public void readFile(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {
-    Caller caller = authInterceptor.caller();
-    ReplyStream.begin(
-        observer,
-        downloads.around(replies -> download(caller, request, bytes -> replies.send(data(bytes)))));
+    Calls.answer(observer, () -> files.directory(request));
   }
 
   @Override
   public void readRange(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {
-    Calls.answer(observer, () -> range(request));
+    Calls.answer(observer, () -> files.range(request));
   }
 
-  private ReadFileResponse range(ReadFileRequest request) {
-    if (Long.compareUnsigned(request.getLength(), MAX_RANGE_BYTES) > 0) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "ReadRange returns at most "
-              + MAX_RANGE_BYTES
-              + " bytes, got a length of "
-              + Long.toUnsignedString(request.getLength())
-              + "; use ReadFile");
-    }
-    int length = (int) request.getLength();
-    Calls.acquire(rangeBytes, length);
-    try {
-      List<ByteString> pieces = new ArrayList<>();
-      download(authInterceptor.caller(), request, pieces::add);
-      return data(ByteString.copyFrom(pieces));
-    } finally {
-      rangeBytes.release(length);
-    }
-  }
-
-  private void download(Caller caller, ReadFileRequest request, Consumer<ByteString> sink) {
-    awaitApplied(request.getMinIndex());
-    new FileDownload(store, extents, caller, request, sink).send();
-  }
-
-  private static ReadFileResponse data(ByteString bytes) {
-    return ReadFileResponse.newBuilder().setData(bytes).build();
+  @Override
+  public void readFile(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {
+    files.stream(request, observer);
   }
 
   @Override
@@ -498,10 +379,6 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
         .build();
   }
 
-  private VolumeView files(Rows rows, long sessionId, String name) {
-    return ReadableFiles.of(authInterceptor.caller(), rows, sessionId, name);
-  }
-
   private <A> void propose(
       StreamObserver<A> observer, Command.Builder command, Function<Outcome, A> answer) {
     commit(observer, command, (outcome, _) -> answer.apply(outcome));
@@ -528,24 +405,6 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {
     Calls.answer(observer, () -> read(query));
-  }
-
-  private <A> void read(StreamObserver<A> observer, long minIndex, Function<ReadView, A> query) {
-    Calls.answer(
-        observer,
-        () -> {
-          awaitApplied(minIndex);
-          try (ReadView view = store.view()) {
-            return query.apply(view);
-          }
-        });
-  }
-
-  /** A node that is behind uses the barrier too, which makes the leader send it the commit. */
-  private void awaitApplied(long minIndex) {
-    if (minIndex <= 0 || log.appliedIndex() < minIndex) {
-      Calls.await(log.readBarrier());
-    }
   }
 
   private <A> A read(Function<ReadView, A> query) {

@@ -1,8 +1,8 @@
 /**
  * The Volumes service, used by mounts, the Docker driver and the command line.
  *
- * <p>Start reading at {@code VolumesService}. {@code FileDownload} streams a file's bytes, and
- * {@code ExtentUpload} receives new ones.
+ * <p>Start reading at {@code VolumesService}. {@code FileReads} serves reads, {@code FileDownload}
+ * streams a file's bytes, and {@code ExtentUpload} receives new ones.
  *
  * <p>Guarantees: a read sees every mutation that was acknowledged before it, through a read barrier
  * or the log index that the mount names (ADR 5). Requests of a session that has lost its volume

@@ -1,0 +1,201 @@
+package dev.trivet.api.volumes;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.auth.Caller;
+import dev.trivet.api.edge.Calls;
+import dev.trivet.api.edge.ReplyStream;
+import dev.trivet.api.edge.StreamLimit;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.ExtentStorage;
+import dev.trivet.proto.api.AttributesResponse;
+import dev.trivet.proto.api.GetAttributesRequest;
+import dev.trivet.proto.api.LookupRequest;
+import dev.trivet.proto.api.ReadDirectoryRequest;
+import dev.trivet.proto.api.ReadDirectoryResponse;
+import dev.trivet.proto.api.ReadFileRequest;
+import dev.trivet.proto.api.ReadFileResponse;
+import dev.trivet.proto.api.SeekRequest;
+import dev.trivet.proto.api.SeekResponse;
+import dev.trivet.proto.files.DirectoryEntry;
+import dev.trivet.proto.files.XattrList;
+import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.volumes.HoleSearch;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.VolumeView;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Serves reads of a volume's directories, attributes and data. A read is linearizable unless it
+ * names a log index that this node has applied (docs/adr/0005).
+ *
+ * <p>Thread-safe. The methods may block, and must run in the gRPC context of their request.
+ */
+final class FileReads {
+  private static final int MAX_ENTRIES = 1000;
+  private static final int ENTRIES_AT_ONCE = 100;
+
+  /** A page of a directory ends once its entries reach this size. */
+  private static final int FULL_PAGE_BYTES = 1 << 20;
+
+  private static final int MAX_RANGE_BYTES = 1 << 20;
+
+  /** The bytes that all ReadRange calls together may be assembling. */
+  private static final int ALL_RANGES_BYTES = 32 << 20;
+
+  private final Semaphore rangeBytes = new Semaphore(ALL_RANGES_BYTES, true);
+  private final StreamLimit downloads = new StreamLimit();
+  private final CommandLog log;
+  private final Store store;
+  private final ExtentStorage extents;
+  private final AuthInterceptor authInterceptor;
+
+  FileReads(CommandLog log, Store store, ExtentStorage extents, AuthInterceptor authInterceptor) {
+    this.log = log;
+    this.store = store;
+    this.extents = extents;
+    this.authInterceptor = authInterceptor;
+  }
+
+  AttributesResponse lookup(LookupRequest request) {
+    return read(
+        request.getMinIndex(),
+        request.getSessionId(),
+        request.getVolume(),
+        files ->
+            AttributesResponse.newBuilder()
+                .setAttributes(
+                    VolumeQueries.lookup(
+                        files.rows(), files.id(), request.getParent(), request.getName()))
+                .build());
+  }
+
+  AttributesResponse attributes(GetAttributesRequest request) {
+    return read(
+        request.getMinIndex(),
+        request.getSessionId(),
+        request.getVolume(),
+        files ->
+            AttributesResponse.newBuilder()
+                .setAttributes(
+                    VolumeQueries.attributes(files.rows(), files.id(), request.getInode()))
+                .build());
+  }
+
+  XattrList xattrs(GetAttributesRequest request) {
+    return read(
+        request.getMinIndex(),
+        request.getSessionId(),
+        request.getVolume(),
+        files -> VolumeQueries.xattrs(files.rows(), files.id(), request.getInode()).toMessage());
+  }
+
+  SeekResponse seek(SeekRequest request) {
+    HoleSearch.Result found =
+        read(
+            request.getMinIndex(),
+            request.getSessionId(),
+            request.getVolume(),
+            files ->
+                HoleSearch.find(
+                    files.rows(),
+                    files.id(),
+                    request.getInode(),
+                    request.getOffset(),
+                    request.getHole()));
+    return SeekResponse.newBuilder()
+        .setOffset(found.offset())
+        .setMore(found.isUnfinished())
+        .build();
+  }
+
+  ReadDirectoryResponse directory(ReadDirectoryRequest request) {
+    return read(
+        request.getMinIndex(),
+        request.getSessionId(),
+        request.getVolume(),
+        files -> page(files, request));
+  }
+
+  private static ReadDirectoryResponse page(VolumeView files, ReadDirectoryRequest request) {
+    int limit = request.getLimit() <= 0 ? MAX_ENTRIES : Math.min(request.getLimit(), MAX_ENTRIES);
+    ReadDirectoryResponse.Builder page = ReadDirectoryResponse.newBuilder();
+    ByteString after = request.getAfterName();
+    long bytes = 0;
+    boolean hasMore = true;
+    while (hasMore && page.getEntriesCount() < limit && bytes < FULL_PAGE_BYTES) {
+      VolumeQueries.Page next =
+          VolumeQueries.readDirectory(
+              files.rows(),
+              files.id(),
+              request.getInode(),
+              after,
+              Math.min(ENTRIES_AT_ONCE, limit - page.getEntriesCount()));
+      for (DirectoryEntry entry : next.entries()) {
+        page.addEntries(entry);
+        bytes += entry.getSerializedSize();
+        after = entry.getName();
+      }
+      hasMore = next.more();
+      page.setParent(next.parent());
+    }
+    return page.setMore(hasMore).build();
+  }
+
+  void stream(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {
+    Caller caller = authInterceptor.caller();
+    ReplyStream.begin(
+        observer,
+        downloads.around(replies -> download(caller, request, bytes -> replies.send(data(bytes)))));
+  }
+
+  ReadFileResponse range(ReadFileRequest request) {
+    if (Long.compareUnsigned(request.getLength(), MAX_RANGE_BYTES) > 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "ReadRange returns at most "
+              + MAX_RANGE_BYTES
+              + " bytes, got a length of "
+              + Long.toUnsignedString(request.getLength())
+              + "; use ReadFile");
+    }
+    int length = (int) request.getLength();
+    Calls.acquire(rangeBytes, length);
+    try {
+      List<ByteString> pieces = new ArrayList<>();
+      download(authInterceptor.caller(), request, pieces::add);
+      return data(ByteString.copyFrom(pieces));
+    } finally {
+      rangeBytes.release(length);
+    }
+  }
+
+  private void download(Caller caller, ReadFileRequest request, Consumer<ByteString> sink) {
+    awaitApplied(request.getMinIndex());
+    new FileDownload(store, extents, caller, request, sink).send();
+  }
+
+  private static ReadFileResponse data(ByteString bytes) {
+    return ReadFileResponse.newBuilder().setData(bytes).build();
+  }
+
+  private <A> A read(long minIndex, long sessionId, String volume, Function<VolumeView, A> query) {
+    awaitApplied(minIndex);
+    try (ReadView view = store.view()) {
+      return query.apply(ReadableFiles.of(authInterceptor.caller(), view, sessionId, volume));
+    }
+  }
+
+  /** A node that is behind uses the barrier too, which makes the leader send it the commit. */
+  private void awaitApplied(long minIndex) {
+    if (minIndex <= 0 || log.appliedIndex() < minIndex) {
+      Calls.await(log.readBarrier());
+    }
+  }
+}
