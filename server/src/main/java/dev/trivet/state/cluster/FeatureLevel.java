@@ -28,8 +28,11 @@ public final class FeatureLevel {
   /** The mount journal, extended attributes, the cleaner, and the object features of S3. */
   public static final int EXTENDED_STORAGE = 2;
 
+  /** Limits on one command's work in apply, and the other commands and fields of version 0.3. */
+  public static final int BOUNDED_COMMANDS = 3;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = EXTENDED_STORAGE;
+  public static final int HIGHEST = BOUNDED_COMMANDS;
 
   private FeatureLevel() {}
 
