@@ -92,6 +92,10 @@ public final class LocalCluster implements AutoCloseable {
     if (!cache.isEmpty()) {
       java.add("-XX:AOTCache=" + cache);
     }
+    String iterations = System.getProperty("trivet.password-iterations", "");
+    if (!iterations.isEmpty()) {
+      java.add("-Dtrivet.password-iterations=" + iterations);
+    }
     java.addAll(moreFlags);
     String classes = System.getProperty("java.class.path");
     String libraries = System.getProperty("trivet.libraries", "");

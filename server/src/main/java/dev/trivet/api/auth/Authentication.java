@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public final class Authentication implements AutoCloseable {
   private final CommandLog log;
   private final Store store;
-  private final Passwords passwords = new Passwords();
+  private final Passwords passwords = Passwords.configured();
   private final Tokens tokens;
   private final AuthInterceptor authInterceptor;
 

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Imported hashes are verified with bcrypt; precise timing can reveal that a user has one.
  */
 public final class Passwords implements AutoCloseable {
-  /** About as slow as the hash that etcd uses, and costs nobody without a password a second. */
-  static final int ITERATIONS = 120_000;
+  /** About as slow as the hash that etcd uses. */
+  private static final int ITERATIONS = 120_000;
 
   private static final int SALT_BYTES = 16;
   private static final int HASH_BITS = 256;
@@ -73,9 +73,22 @@ public final class Passwords implements AutoCloseable {
   /** Somebody else's password: what is compared when there is nothing to compare with. */
   private final HashedPassword other;
 
+  /** For new hashes. A stored hash has its own count. */
+  private final int iterations;
+
+  /** Uses the default cost, unless a test lowers it by {@code trivet.password-iterations}. */
+  static Passwords configured() {
+    return new Passwords(Integer.getInteger("trivet.password-iterations", ITERATIONS));
+  }
+
   Passwords() {
+    this(ITERATIONS);
+  }
+
+  private Passwords(int iterations) {
+    this.iterations = iterations;
     pool.allowCoreThreadTimeOut(true);
-    other = HashedPassword.newBuilder().setSalt(salt()).setIterations(ITERATIONS).build();
+    other = HashedPassword.newBuilder().setSalt(salt()).setIterations(iterations).build();
   }
 
   /** What may be kept of a password. */
@@ -85,8 +98,8 @@ public final class Passwords implements AutoCloseable {
           ByteString salt = salt();
           return HashedPassword.newBuilder()
               .setSalt(salt)
-              .setIterations(ITERATIONS)
-              .setHash(hash(password, salt, ITERATIONS))
+              .setIterations(iterations)
+              .setHash(hash(password, salt, iterations))
               .build();
         });
   }
@@ -108,7 +121,7 @@ public final class Passwords implements AutoCloseable {
 
   /** What to keep so that no password is right. */
   public HashedPassword unusable() {
-    return HashedPassword.newBuilder().setSalt(salt()).setIterations(ITERATIONS).build();
+    return HashedPassword.newBuilder().setSalt(salt()).setIterations(iterations).build();
   }
 
   /**
