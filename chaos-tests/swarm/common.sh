@@ -17,7 +17,12 @@ export DOCKER_HOST=unix://$LAB_DIR/n1/run/docker.sock XDG_CONFIG_HOME=$work/conf
 export TRIVET_ENDPOINTS=$LAB_NET.1:2379,$LAB_NET.2:2379,$LAB_NET.3:2379
 
 say() { printf '%(%H:%M:%S)T swarm: %s\n' -1 "$*"; }
-skip() { printf 'swarm: SKIPPED: %s\n' "$*"; rm -rf "$work"; exit 0; }
+skip() { # a failure where CI is set
+  printf 'swarm: SKIPPED: %s\n' "$*"
+  rm -rf "$work"
+  if [[ -n ${CI:-} ]]; then exit 1; fi
+  exit 0
+}
 fail() { printf 'swarm: FAILED: %s\n' "$*"; exit 1; }
 now_ms() { date +%s%3N; }
 lab() { "$here/swarm-lab" "$@"; }
