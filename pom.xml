@@ -82,8 +82,12 @@
     <!-- The flags of every Trivet JVM, as an argument file. -->
     <trivet.jvm.flags>"@${maven.multiModuleProjectDirectory}/deploy/jvm/common.args"</trivet.jvm.flags>
 
-    <!-- The default test tier. The profiles "quick" and "all" change these; see CONTRIBUTING.md. -->
-    <trivet.excluded.tags>long</trivet.excluded.tags>
+    <!-- The default test tier. The profiles "quick", "system" and "all" change these; see CONTRIBUTING.md. -->
+    <trivet.tags>!system &amp; !long</trivet.tags>
+    <!-- Most tests end before the optimizing compiler would pay off. -->
+    <trivet.test.compiler>-XX:TieredStopAtLevel=1</trivet.test.compiler>
+    <!-- A login on a test node would otherwise cost a second. Nodes that the launcher or the image starts keep the default. -->
+    <trivet.password-iterations>2000</trivet.password-iterations>
     <trivet.programs>300</trivet.programs>
     <simulation.count>300</simulation.count>
   </properties>
@@ -454,15 +458,16 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>${trivet.jvm.flags} -Xmx1g</argLine>
-            <!-- Tests spend a third of their time waiting for elections, leases and disks. -->
-            <forkCount>2</forkCount>
+            <argLine>${trivet.jvm.flags} ${trivet.test.compiler} -Xmx1g</argLine>
+            <!-- Tests spend most of their time waiting for elections, leases and disks. -->
+            <forkCount>3</forkCount>
             <!-- The default is the order of the directory, which differs between machines. -->
             <runOrder>alphabetical</runOrder>
-            <excludedGroups>${trivet.excluded.tags}</excludedGroups>
+            <groups>${trivet.tags}</groups>
             <systemPropertyVariables>
               <trivet.programs>${trivet.programs}</trivet.programs>
               <simulation.count>${simulation.count}</simulation.count>
+              <trivet.password-iterations>${trivet.password-iterations}</trivet.password-iterations>
             </systemPropertyVariables>
             <properties>
               <!-- A test that hangs fails with a thread dump. -->
@@ -479,13 +484,14 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>${trivet.jvm.flags} -Xmx1g</argLine>
+            <argLine>${trivet.jvm.flags} ${trivet.test.compiler} -Xmx1g</argLine>
             <forkCount>2</forkCount>
             <runOrder>alphabetical</runOrder>
-            <excludedGroups>${trivet.excluded.tags}</excludedGroups>
+            <groups>${trivet.tags}</groups>
             <systemPropertyVariables>
               <trivet.programs>${trivet.programs}</trivet.programs>
               <simulation.count>${simulation.count}</simulation.count>
+              <trivet.password-iterations>${trivet.password-iterations}</trivet.password-iterations>
             </systemPropertyVariables>
             <properties>
               <configurationParameters>
@@ -599,7 +605,7 @@
     <profile>
       <id>quick</id>
       <properties>
-        <trivet.excluded.tags>long,process</trivet.excluded.tags>
+        <trivet.tags>!slow &amp; !system &amp; !long</trivet.tags>
         <trivet.programs>100</trivet.programs>
         <simulation.count>100</simulation.count>
         <!-- No AOT training: only child processes use the cache. -->
@@ -607,56 +613,25 @@
         <skipITs>true</skipITs>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <excludes>
-                <!-- Surefire's own default: nested classes. -->
-                <exclude>**/*$*</exclude>
-                <!-- Tests that start processes. -->
-                <exclude>dev/trivet/chaos/control/DescendantsTest.java</exclude>
-                <exclude>dev/trivet/chaos/environment/ShimTest.java</exclude>
-                <exclude>dev/trivet/chaos/fault/PowerFaultsTest.java</exclude>
-                <exclude>dev/trivet/chaos/workload/BankTest.java</exclude>
-                <exclude>dev/trivet/logs/JdkLoggerTest.java</exclude>
-                <!-- Tests that run openssl. -->
-                <exclude>dev/trivet/api/auth/JwtTest.java</exclude>
-                <exclude>dev/trivet/api/auth/SignedTokensTest.java</exclude>
-                <exclude>dev/trivet/api/auth/TokenKindTest.java</exclude>
-                <exclude>dev/trivet/launch/BannerTest.java</exclude>
-                <exclude>dev/trivet/node/CertificateUsersTest.java</exclude>
-                <exclude>dev/trivet/node/TlsTest.java</exclude>
-                <exclude>dev/trivet/peer/tls/CertificatesTest.java</exclude>
-                <!-- Tests that mount a file system. -->
-                <exclude>dev/trivet/mount/kernel/FuseConnectionIT.java</exclude>
-                <!-- In-process tests that spend most of their time waiting for elections and timeouts. -->
-                <exclude>dev/trivet/api/etcd/MinorityTest.java</exclude>
-                <exclude>dev/trivet/node/SpaceTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/server/DurabilityTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/ratis/LearnerTimerTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/server/MembershipTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/server/SnapshotTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/server/StaleReadTest.java</exclude>
-                <exclude>dev/trivet/replicate/*/ratis/TornTailTest.java</exclude>
-              </excludes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+    </profile>
+    <profile>
+      <id>system</id>
+      <properties>
+        <trivet.tags>system &amp; !long</trivet.tags>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
     </profile>
     <profile>
       <id>all</id>
       <properties>
-        <trivet.excluded.tags/>
+        <trivet.tags>long | !long</trivet.tags>
+        <trivet.test.compiler>-XX:TieredStopAtLevel=4</trivet.test.compiler>
         <trivet.programs>10000</trivet.programs>
         <simulation.count>10000</simulation.count>
       </properties>
     </profile>
     <profile>
-      <!-- For the Dockerfile: compiles and packages the product, without tests, Error Prone or the format check. -->
+      <!-- For the launcher and the Dockerfile: compiles and packages the product, without tests, Error Prone or the format check. -->
       <id>unchecked</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>

@@ -133,7 +133,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>!exclusive</groups>
+              <groups>(${trivet.tags}) &amp; !exclusive</groups>
             </configuration>
           </execution>
           <execution>
@@ -145,7 +145,7 @@
             </goals>
             <configuration>
               <summaryFile>${project.build.directory}/failsafe-reports/exclusive-summary.xml</summaryFile>
-              <groups>exclusive</groups>
+              <groups>(${trivet.tags}) &amp; exclusive</groups>
               <forkCount>1</forkCount>
             </configuration>
           </execution>

@@ -13,10 +13,10 @@ public final class Ports {
   /** Below the range of outgoing connections, so that a node that restarts finds its port free. */
   private static final int LOWEST = 20_000;
 
-  private static final int COUNT = 6_000;
+  private static final int COUNT = 4_000;
 
-  /** Processes that run tests side by side are numbered 1 and 2, and must not race for a port. */
-  private static final int FROM = LOWEST + (Integer.getInteger("trivet.fork", 1) - 1) % 2 * COUNT;
+  /** Processes that run tests side by side are numbered 1 to 3, and must not race for a port. */
+  private static final int FROM = LOWEST + (Integer.getInteger("trivet.fork", 1) - 1) % 3 * COUNT;
 
   /**
    * The ports go round, so that none is given again before somebody listens on it. Other processes

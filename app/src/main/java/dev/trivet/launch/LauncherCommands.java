@@ -37,10 +37,11 @@ final class LauncherCommands {
 
   @Command(
       name = "test",
-      customSynopsis = "trivet test [--quick | --all] [MAVEN_ARGUMENT...]",
+      customSynopsis = "trivet test [--quick | --system | --all] [MAVEN_ARGUMENT...]",
       description = {
         "Build a source checkout and run its tests.",
-        "--quick runs only in-process tests; --all adds the long ones."
+        "--quick runs only the fast in-process tests. --system runs those with browsers,",
+        "third-party clients and crash drills. --all runs every test."
       },
       footer = "Example: trivet test --quick")
   private static final class Test extends Placeholder {

@@ -12,9 +12,11 @@ import dev.trivet.peer.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class BannerTest {
   @Test
   void whatANodeWithACertificateTellsToDoNextIsByTls(@TempDir Path folder) throws Exception {

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** gRPC talks to the JDK's own logger, with a stack for each stream that broke. */
+@Tag("slow")
 final class JdkLoggerTest {
   /** What a process does that logs as nodes do; slf4j is chosen once in each. */
   public static void main(String[] arguments) {

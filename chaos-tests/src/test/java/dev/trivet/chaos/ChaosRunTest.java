@@ -11,8 +11,10 @@ import dev.trivet.chaos.workload.ledger.LedgerWorkload;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class ChaosRunTest {
   @Test
   void aWorkloadThatNobodyAnswersInTheEndIsUndecidedAndEndsNoRun() throws Exception {

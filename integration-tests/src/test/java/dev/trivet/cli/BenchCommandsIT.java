@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code trivet bench} measures and says, at an etcd. */
+@Tag("system")
 final class BenchCommandsIT extends CommandsAtEtcd {
   @Test
   void aBenchCountsOperationsAndTheServersCpu() {

@@ -47,10 +47,10 @@ import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
 
 /** The console of three real nodes. The tests share one cluster and one browser. */
-@Tag("process")
 @Tag("exclusive")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("system")
 final class ConsoleIT {
   private static final String PASSWORD = "pass word";
   private static final String SAFE = "Your data is safe, and you can lose any one server now.";

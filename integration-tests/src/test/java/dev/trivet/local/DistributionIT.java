@@ -20,10 +20,12 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The libraries, Java runtime and launcher that the image and the archive ship. */
+@Tag("system")
 final class DistributionIT {
   /** Where an ELF header names its machine, and two of the values. */
   private static final int MACHINE_OFFSET = 18;

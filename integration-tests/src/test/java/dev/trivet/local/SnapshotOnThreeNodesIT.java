@@ -18,10 +18,12 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster's keys go into a file, and from the file into another cluster. */
+@Tag("system")
 final class SnapshotOnThreeNodesIT {
   private static final int KEYS = 300;
   private static final int DAMAGES = 60;

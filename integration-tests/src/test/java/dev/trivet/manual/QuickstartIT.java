@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the shell blocks of docs/quickstart-local.md as they are written, through the launcher. */
 @Tag("exclusive")
+@Tag("system")
 final class QuickstartIT {
   private static final Pattern BLOCK = Pattern.compile("(?s)```sh\\n(.*?)```");
   private static final Pattern EXPORT = Pattern.compile("export TRIVET_ENDPOINTS=\\S+");

@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
+@Tag("system")
 final class AlertRulesIT {
   @Test
   void promtoolAcceptsTheConfigurationAndPassesTheRuleTests() throws Exception {

@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
+@Tag("system")
 final class PrometheusIT {
   private static final Pattern METRIC =
       Pattern.compile("\\b(trivet|etcd|grpc_server|jvm|process)_\\w+");

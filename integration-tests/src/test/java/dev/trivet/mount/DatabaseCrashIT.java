@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One round of {@code trivet chaos rounds databases}. */
 @Tag("exclusive")
+@Tag("system")
 final class DatabaseCrashIT {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)

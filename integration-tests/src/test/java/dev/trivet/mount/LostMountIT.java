@@ -29,9 +29,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a mount promises when it, a node or its cluster is lost, or its users do not let go. */
+@Tag("system")
 final class LostMountIT extends MountedVolumes {
   @Test
   void whatFsyncConfirmedIsThereWhenTheMountIsKilled() throws Exception {

@@ -19,12 +19,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A file with a rewritten hot part and a growing tail, which pins one page in every extent. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class OverwrittenSpaceIT {
   private static final int HOT_BYTES = 1 << 20;
   private static final int PAGE_BYTES = 8 << 10;

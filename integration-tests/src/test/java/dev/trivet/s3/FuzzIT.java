@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * properties {@code trivet.fuzz.runs} and {@code trivet.fuzz.seed}. A failure shows its input in
  * Base64.
  */
+@Tag("system")
 final class FuzzIT {
   private static final int RUNS = Integer.getInteger("trivet.fuzz.runs", 10_000);
   private static final int SEED = Integer.getInteger("trivet.fuzz.seed", 1);

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -47,6 +48,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  */
 @Timeout(400)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class S3ToolsIT {
   private static final Path SCRIPTS = Path.of("src/test/resources/s3").toAbsolutePath();
   private static final Path HOW_TO = Path.of("../docs/how-to/s3.md");

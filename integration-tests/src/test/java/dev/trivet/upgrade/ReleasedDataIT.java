@@ -6,12 +6,10 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.FinalizeUpgradeResponse;
 import dev.trivet.state.cluster.FeatureLevel;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** This version opens a data directory that the released version wrote. */
-@Tag("process")
 final class ReleasedDataIT {
   @TempDir private Path directory;
 

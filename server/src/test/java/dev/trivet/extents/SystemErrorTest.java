@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("process")
 @Timeout(120)
+@Tag("slow")
 final class SystemErrorTest {
   @Test
   void aFullDiskIsRecognizedWhenErrorsAreTranslated() throws Exception {

@@ -25,12 +25,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Recovery of a data directory that is damaged, or whose recovery was interrupted. */
 @Timeout(300)
+@Tag("system")
 final class ClusterRecoveryTest {
   @TempDir Path directory = Path.of("");
 

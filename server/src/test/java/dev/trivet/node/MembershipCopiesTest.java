@@ -39,12 +39,14 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Membership changes on real nodes while some of them lack extents. */
 @Timeout(300)
+@Tag("system")
 final class MembershipCopiesTest {
   private static final String BUCKET = "copies";
   private static final int BLOBS = 3;

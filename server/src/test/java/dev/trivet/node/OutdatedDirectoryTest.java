@@ -15,12 +15,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes that start on data directories which must not be used any more. */
 @Timeout(300)
+@Tag("system")
 final class OutdatedDirectoryTest {
   @TempDir Path directory = Path.of("");
 

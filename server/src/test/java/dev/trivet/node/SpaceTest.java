@@ -27,12 +27,14 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with little space, alone so that it fills quickly. */
 @Timeout(180)
+@Tag("slow")
 final class SpaceTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";

@@ -2,10 +2,12 @@ package dev.trivet.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The simulation finds mistakes that are made on purpose, and says what they break. */
+@Tag("slow")
 final class SimulationBugsTest {
   private static final int MAX_SEEDS = 400;
 

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("slow")
 final class DescendantsTest {
   /** What a run starts, and what that starts in turn, which tells its number. */
   private static final String CHILD = "sleep 40 & echo $!; wait";

@@ -13,12 +13,14 @@ import dev.trivet.local.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real node, for accounts are moved by transactions. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 final class BankTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -8,8 +8,10 @@ import dev.trivet.errors.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class WatchBenchTest {
   @Test
   void aPutThatFailsEndsNeitherTheLoadNorIsItMissed() throws Exception {

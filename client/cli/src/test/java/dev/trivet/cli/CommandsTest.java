@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the commands say without a cluster: nobody there, or a node that knows keys alone. */
+@Tag("slow")
 final class CommandsTest {
   private final CommandUse use = new CommandUse();
 

@@ -29,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Endpoints, settings, passwords and durations as people type them and editors save them. */
 @Timeout(120)
+@Tag("slow")
 final class TypedInputTest {
   private static final Map<String, String> PATIENT = Map.of("TRIVET_TIMEOUT", "60");
   private static final InetSocketAddress ANY_PORT =

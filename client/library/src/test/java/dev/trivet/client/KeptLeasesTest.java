@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Leases at a node that has bad moments. */
+@Tag("slow")
 final class KeptLeasesTest {
   private final UnsteadyLeases leases = new UnsteadyLeases();
   private SmallNode node;

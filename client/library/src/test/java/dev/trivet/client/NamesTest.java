@@ -12,11 +12,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What the client makes of names that come, go and move. */
 @Timeout(120)
+@Tag("slow")
 final class NamesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String HERE = "127.0.0.1";

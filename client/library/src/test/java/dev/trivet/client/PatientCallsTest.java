@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** How long calls are tried again that no node answers, or that all refuse. */
 @Timeout(120)
+@Tag("slow")
 final class PatientCallsTest {
   private static final String NOBODY = "127.0.0.1:1";
 

@@ -11,6 +11,7 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import org.junit.jupiter.api.Tag;
 
 /**
  * A virtual thread that waits until another one has initialized a class keeps its carrier (JDK 25).
@@ -20,6 +21,7 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 @AnalyzeClasses(
     packages = {"dev.trivet.client", "dev.trivet.locks", "dev.trivet.mount", "dev.trivet.plugin"},
     importOptions = ImportOption.DoNotIncludeTests.class)
+@Tag("slow")
 final class StaticInitializersTest {
   @ArchTest
   static final ArchRule noInitializerWantsALockOfGrpc =

@@ -28,12 +28,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Docker takes any error of Get for "no such volume", and then creates an empty local one. */
 @Timeout(120)
+@Tag("slow")
 final class KnownVolumesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

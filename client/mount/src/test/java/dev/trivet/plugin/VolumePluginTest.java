@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The plugin on a real socket, with a cluster that takes connections and says nothing. */
 @Timeout(120)
+@Tag("slow")
 final class VolumePluginTest {
   private static final String VOLUME = "{\"Name\":\"v1\",\"ID\":\"i1\",\"Opts\":null}";
 

@@ -25,12 +25,14 @@ import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real etcd with the same setting and the same keys. */
 @Timeout(180)
+@Tag("system")
 final class JwtEtcdDifferentialIT {
   @TempDir private Path folder;
 

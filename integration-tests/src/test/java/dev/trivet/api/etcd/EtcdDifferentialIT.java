@@ -24,6 +24,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
  * here, the programs leave that out and another test says what we do.
  */
 @Timeout(300)
+@Tag("system")
 final class EtcdDifferentialIT {
   private static final int PROGRAMS = 6;
   private static final int REQUESTS = 100;

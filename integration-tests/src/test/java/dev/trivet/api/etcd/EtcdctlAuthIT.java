@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The same commands, by the same etcdctl, at a real etcd and at three nodes of this one. */
 @Timeout(300)
+@Tag("system")
 final class EtcdctlAuthIT {
   /** What etcdctl asks for at the terminal follows the sign {@code <}. */
   private static final String SCRIPT =

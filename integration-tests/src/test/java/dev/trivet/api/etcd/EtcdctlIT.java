@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.ApiCluster;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("system")
 final class EtcdctlIT {
   private final ApiCluster cluster;
   private final Etcdctl leader;

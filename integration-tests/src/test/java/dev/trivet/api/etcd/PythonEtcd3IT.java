@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Debian's python3-etcd3; the script beside it has what it asks and what must come back. */
 @Timeout(300)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("system")
 final class PythonEtcd3IT {
   private static final int MODULE_MISSING = 77;
   private static final Duration PATIENCE = Duration.ofMinutes(4);

@@ -20,10 +20,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Against a real etcd, which does what a faithful server does. */
+@Tag("system")
 final class ChurnBenchIT {
   @TempDir private Path folder;
 

@@ -16,12 +16,14 @@ import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.api.TransferLeaderRequest;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class AdminServiceTest {
   private final ApiCluster cluster;
 

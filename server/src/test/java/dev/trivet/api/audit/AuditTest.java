@@ -22,10 +22,12 @@ import io.grpc.Channel;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("slow")
 final class AuditTest {
   @Test
   void administrativeAndDestructiveCallsAreRecordedWithoutSecrets() throws Exception {

@@ -22,6 +22,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Who may manage access keys, and how long a key lives. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
+@Tag("slow")
 final class AccessKeysTest {
   private final GuardedCluster cluster;
   private final AccessKeysBlockingStub root;

@@ -49,6 +49,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The holes that etcd had and mended in 2026, each by its number, and what is near to them. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
+@Tag("slow")
 final class AdvisoriesTest {
   private final GuardedCluster cluster;
 

@@ -9,6 +9,7 @@ import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthUserAddRequest;
 import dev.trivet.proto.etcd.AuthUserChangePasswordRequest;
 import java.util.Base64;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Users whose passwords another program has hashed. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
+@Tag("slow")
 final class ForeignHashesTest {
   /** Published with bcrypt libraries as what "abc" and the alphabet make. */
   private static final String ABC = "$2a$06$If6bvum7DFjUnE9p2uDeDu0YHzrHM6tf.iqN8.yx.jNN1ILEf7h0i";

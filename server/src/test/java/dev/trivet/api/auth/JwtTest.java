@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class JwtTest {
   private static final Jwt ALICE = new Jwt("alice \"ü\"", 7, Long.MIN_VALUE, 2_000_000_000_000L);
   private static final String CLAIMS = "{\"username\":\"alice\",\"revision\":7,\"exp\":2000000000}";

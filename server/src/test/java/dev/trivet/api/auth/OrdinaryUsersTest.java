@@ -25,6 +25,7 @@ import dev.trivet.proto.etcd.MaintenanceGrpc;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.etcd.RangeRequest;
 import io.grpc.Channel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What users who are not root may do beside reading and writing keys. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
+@Tag("slow")
 final class OrdinaryUsersTest {
   private static final String NOBODY = "INVALID_ARGUMENT: etcdserver: user name is empty";
 

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What blobs ask of extents in the course of long transfers. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class BlobExtentsTest {
   private static final int EXTENT_BYTES = 1 << 30;
   private static final int PIECE_BYTES = 4 << 20;

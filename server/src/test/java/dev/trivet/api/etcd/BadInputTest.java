@@ -37,6 +37,7 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What must not be sent is answered clearly, and whoever else calls is served on. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class BadInputTest {
   /** Tags of a field 15 that is a group. */
   private static final byte START_GROUP = 15 << 3 | 3;

@@ -42,12 +42,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.groups.Tuple;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class MaintenanceServiceTest {
   private final ApiCluster cluster;
   private final KVGrpc.KVBlockingStub keys;

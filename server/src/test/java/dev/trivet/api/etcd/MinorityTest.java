@@ -41,11 +41,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What a node does that has lost the others. */
 @Timeout(180)
+@Tag("slow")
 final class MinorityTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

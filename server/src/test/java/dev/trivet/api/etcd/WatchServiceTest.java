@@ -26,12 +26,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class WatchServiceTest {
   private final KVGrpc.KVBlockingStub keys;
   private final KVGrpc.KVBlockingStub follower;

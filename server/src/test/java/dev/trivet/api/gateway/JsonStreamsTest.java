@@ -20,12 +20,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("slow")
 final class JsonStreamsTest {
   private static final Pattern WATCHES = Pattern.compile("(?m)^trivet_watches ([0-9.]+)$");
 

@@ -17,10 +17,12 @@ import dev.trivet.proto.monitor.GetEventsRequest;
 import dev.trivet.proto.monitor.GetHistoryRequest;
 import dev.trivet.proto.monitor.MonitorGrpc;
 import dev.trivet.proto.monitor.NodeHistory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(180)
+@Tag("slow")
 final class ClusterEventsTest {
   @Test
   void alarmsElectionsAndLostMembersAreReportedEvenWithoutAQuorum() throws Exception {

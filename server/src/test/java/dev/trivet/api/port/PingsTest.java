@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Pings of HTTP/2 on a connection without a call, frame by frame. Source: RFC 9113. */
 @Timeout(60)
+@Tag("slow")
 final class PingsTest {
   private static final int SETTINGS = 4;
   private static final int PING = 6;

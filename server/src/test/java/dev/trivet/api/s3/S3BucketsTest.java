@@ -24,6 +24,7 @@ import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Operations on buckets, through the AWS SDK. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@org.junit.jupiter.api.Tag("slow")
 final class S3BucketsTest {
   private S3Node node;
   private S3Client s3;

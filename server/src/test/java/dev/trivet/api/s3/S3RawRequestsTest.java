@@ -17,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Requests that no SDK would send, and slow ones. The bucket is public, so none is signed. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class S3RawRequestsTest {
   private static final String FORM = "Content-Type: multipart/form-data; boundary=cut";
   private static final int SLOW_UPLOADS = 100;

@@ -53,6 +53,7 @@ import java.util.function.Function;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
@@ -61,6 +62,7 @@ import org.junit.jupiter.api.Timeout;
 /** Three nodes whose disks report as much free space as the test says. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class FullDiskTest {
   private static final long HARD_LIMIT = 64 << 20;
   private static final long SOFT_LIMIT = HARD_LIMIT + (128 << 20);

@@ -29,10 +29,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands on their way from a follower to the leader. */
+@Tag("slow")
 final class ForwardingTest {
   private static final Member SELF = member("n0", 1);
   private static final Member LEADER = member("n1", 2);

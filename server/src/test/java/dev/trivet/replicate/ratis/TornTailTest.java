@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log that Ratis wrote, as a crash or a bad disk leaves it. */
+@Tag("slow")
 final class TornTailTest {
   private static final int SECTOR = 512;
   private static final int HEADER = 8;

@@ -12,9 +12,11 @@ import dev.trivet.replicate.server.Cluster;
 import dev.trivet.replicate.server.Node;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class ReadBarriersTest {
   @TempDir Path folder;
 

@@ -14,9 +14,11 @@ import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class DigestComparisonTest {
   @TempDir Path folder;
 

@@ -48,10 +48,12 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What must be on disk before it is told, seen by the order of the events. */
+@Tag("slow")
 final class DurabilityTest {
   private static final RaftPeerId SELF = RaftPeerId.valueOf("n0@0000000000000001");
 

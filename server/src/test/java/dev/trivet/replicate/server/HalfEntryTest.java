@@ -13,11 +13,13 @@ import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node whose process ended while it wrote a large entry in parts. */
+@Tag("slow")
 final class HalfEntryTest {
   private static final StoreOptions TINY = new StoreOptions(1 << 20, 1 << 20, 16, 1 << 10, 0);
 

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node whose server is gone from one moment to the next: its connections are never ended. */
+@Tag("system")
 final class LostServerTest {
   /** The nodes' ports are here, the gates are where the nodes look for each other. */
   private static final String BEHIND = "127.0.0.2";

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A leader that Raft's messages no longer reach, while its own questions still reach the others:
  * what makes a lease or a leadership confirmed for another read serve stale values.
  */
+@Tag("slow")
 final class StaleReadTest {
   private static final int ROUNDS = Integer.getInteger("trivet.rounds", 4);
 

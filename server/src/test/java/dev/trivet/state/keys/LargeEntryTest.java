@@ -22,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Entries that would take more memory than there is. */
+@Tag("slow")
 final class LargeEntryTest {
   private static final int KEYS = 18_000;
   private static final long LEASE = 7;

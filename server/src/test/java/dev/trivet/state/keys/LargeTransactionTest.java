@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A small request may name large values, and all nodes have them in memory while they apply it. */
+@Tag("slow")
 final class LargeTransactionTest {
   private static final int KEYS = 70;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1 << 20]);

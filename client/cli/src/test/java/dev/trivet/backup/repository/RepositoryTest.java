@@ -34,11 +34,13 @@ import java.util.zip.CRC32C;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class RepositoryTest {
   private static final String KEY = "a passphrase for this test";
   private static final Retention LAST_ONE = new Retention(1, 0, 0, 0, 0);
