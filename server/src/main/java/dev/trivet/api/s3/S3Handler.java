@@ -65,7 +65,13 @@ final class S3Handler implements Consumer<Exchange> {
       Failure failure = new Failure(e.error().status(), e.error().code(), e.getMessage());
       fail(exchange, record, id, failure, e.details(), e.headers());
     } catch (S3AuthException e) {
-      fail(exchange, record, id, new Failure(e.httpStatus(), e.code(), e.getMessage()));
+      fail(
+          exchange,
+          record,
+          id,
+          new Failure(e.httpStatus(), e.code(), e.getMessage()),
+          e.details(),
+          Map.of());
     } catch (TrivetException e) {
       fail(exchange, record, id, Failure.of(e));
     } catch (RuntimeException e) {
@@ -110,7 +116,12 @@ final class S3Handler implements Consumer<Exchange> {
 
   private record Failure(int status, String code, @Nullable String message) {
     static Failure of(TrivetException e) {
-      return new Failure(e.code().httpStatus(), e.code().s3Code(), e.getMessage());
+      // The exception's own text describes Raft's internals.
+      String message =
+          e.code() == ErrorCode.OUTCOME_UNKNOWN
+              ? "The cluster did not confirm the write, which may still be applied. Try again"
+              : e.getMessage();
+      return new Failure(e.code().httpStatus(), e.code().s3Code(), message);
     }
   }
 

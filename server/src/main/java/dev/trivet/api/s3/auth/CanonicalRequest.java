@@ -59,6 +59,11 @@ final class CanonicalRequest {
 
   /** The hexadecimal SHA-256 of the canonical request. */
   String hash(String path, List<String> signedHeaders, String payloadHash) {
+    return Digests.sha256Hex(bytes(path, signedHeaders, payloadHash));
+  }
+
+  /** The canonical request. */
+  byte[] bytes(String path, List<String> signedHeaders, String payloadHash) {
     StringBuilder text = new StringBuilder(512);
     text.append(head.method()).append('\n').append(path).append('\n');
     String separator = "";
@@ -72,14 +77,21 @@ final class CanonicalRequest {
     for (String name : signedHeaders) {
       text.append(name).append(':');
       separator = "";
-      for (String value : head.headers().getOrDefault(name, List.of())) {
+      for (String value : valuesOf(name)) {
         appendCollapsed(text.append(separator), value.trim());
         separator = ",";
       }
       text.append('\n');
     }
     text.append('\n').append(String.join(";", signedHeaders)).append('\n').append(payloadHash);
-    return Digests.sha256Hex(text.toString().getBytes(ISO_8859_1));
+    return text.toString().getBytes(ISO_8859_1);
+  }
+
+  /** Proxies drop {@code Content-Length: 0}. With no framing header, the body is still empty. */
+  private List<String> valuesOf(String name) {
+    boolean isImpliedZero =
+        name.equals("content-length") && head.header("transfer-encoding") == null;
+    return head.headers().getOrDefault(name, isImpliedZero ? List.of("0") : List.of());
   }
 
   private static void appendCollapsed(StringBuilder text, String value) {

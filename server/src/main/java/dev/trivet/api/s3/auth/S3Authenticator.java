@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.auth;
 
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
@@ -40,15 +41,31 @@ public final class S3Authenticator {
     Credential credential = requireCredential(claim.scope());
     String context = claim.timestamp() + "\n" + claim.scope().text() + "\n";
     for (String path : request.paths()) {
-      String hash = request.hash(path, claim.signedHeaders(), payloadHash);
-      String text = SignatureClaim.ALGORITHM + "\n" + context + hash;
+      String text = stringToSign(context, request.bytes(path, claim.signedHeaders(), payloadHash));
       byte[] key = verify(credential, claim.scope(), text, claim.signature());
       if (key != null) {
         SignatureChain chain = new SignatureChain(key, context, claim.signature());
         return Authenticated.of(credential.identity(), head, payloadHash, chain);
       }
     }
-    throw S3AuthException.wrongSignature("the request");
+    byte[] canonical =
+        request.bytes(request.paths().getFirst(), claim.signedHeaders(), payloadHash);
+    throw wrongSignature(
+            "the request", claim.scope(), stringToSign(context, canonical), claim.signature())
+        .withBytes("CanonicalRequest", canonical);
+  }
+
+  private static String stringToSign(String context, byte[] canonicalRequest) {
+    return SignatureClaim.ALGORITHM + "\n" + context + Digests.sha256Hex(canonicalRequest);
+  }
+
+  /** The details repeat only what the client sent, so that it can compare them with its own. */
+  private static S3AuthException wrongSignature(
+      String what, CredentialScope scope, String stringToSign, String signature) {
+    return S3AuthException.wrongSignature(what)
+        .with("AWSAccessKeyId", scope.accessKeyId())
+        .withBytes("StringToSign", stringToSign.getBytes(StandardCharsets.UTF_8))
+        .with("SignatureProvided", signature);
   }
 
   /**
@@ -76,7 +93,7 @@ public final class S3Authenticator {
         CredentialScope.parse(requireField(fields, "x-amz-credential"), "InvalidArgument");
     Credential credential = requireCredential(scope);
     if (verify(credential, scope, policy, signature) == null) {
-      throw S3AuthException.wrongSignature("the form's policy");
+      throw wrongSignature("the form's policy", scope, policy, signature);
     }
     return PostPolicy.parse(policy).grant(credential.identity(), bucket, fields, clock.instant());
   }

@@ -6,6 +6,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.time.format.ResolverStyle;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -164,21 +165,28 @@ record SignatureClaim(
     if (lifetime == null) {
       if (Duration.between(time, now).abs().compareTo(MAX_SKEW) > 0) {
         throw new S3AuthException(
-            403,
-            "RequestTimeTooSkewed",
-            "The request's time, %s, is more than %d minutes from the server's, %s."
-                .formatted(timestamp(), MAX_SKEW.toMinutes(), TIMESTAMP.format(now)));
+                403,
+                "RequestTimeTooSkewed",
+                "The request's time, %s, is more than %d minutes from the server's, %s."
+                    .formatted(timestamp(), MAX_SKEW.toMinutes(), TIMESTAMP.format(now)))
+            .with("RequestTime", timestamp())
+            .with("ServerTime", now.truncatedTo(ChronoUnit.SECONDS).toString())
+            .with("MaxAllowedSkewMilliseconds", Long.toString(MAX_SKEW.toMillis()));
       }
     } else if (time.isAfter(now.plus(MAX_SKEW))) {
       throw S3AuthException.accessDenied("Request is not valid yet");
     } else if (now.isAfter(time.plus(lifetime))) {
-      throw S3AuthException.accessDenied("Request has expired");
+      throw S3AuthException.accessDenied("Request has expired")
+          .with("X-Amz-Expires", Long.toString(lifetime.toSeconds()))
+          .with("Expires", time.plus(lifetime).toString())
+          .with("ServerTime", now.truncatedTo(ChronoUnit.SECONDS).toString());
     }
   }
 
   /**
    * Rejects headers that change a request's meaning and could have been added by a third party. The
-   * payload hash is exempt: it is always the last line of the canonical request.
+   * payload hash is exempt: it is always the last line of the canonical request. So is the request
+   * id that CloudFront adds, which has no effect.
    */
   void requireCovers(RequestHead head) {
     if (!signedHeaders.contains("host")) {
@@ -187,8 +195,10 @@ record SignatureClaim(
     for (String name : head.headers().keySet()) {
       if (name.startsWith("x-amz-")
           && !name.equals(Authenticated.PAYLOAD_HEADER)
+          && !name.equals("x-amz-cf-id")
           && !signedHeaders.contains(name)) {
-        throw S3AuthException.accessDenied("The header " + name + " is present but not signed.");
+        throw S3AuthException.accessDenied("The header " + name + " is present but not signed.")
+            .with("HeadersNotSigned", name);
       }
     }
   }

@@ -40,6 +40,29 @@ final class S3AuthenticatorTest {
         ["starts-with", "$x-amz-credential", ""], {"x-amz-algorithm": "AWS4-HMAC-SHA256"}]}
       """;
 
+  @Test
+  void aProxyMayDropALengthOfZeroAndAddCloudFrontsId() throws IOException {
+    Sent empty = sign(Mode.UNSIGNED, new byte[0]);
+    assertThat(empty.head().header("authorization")).contains("content-length;");
+
+    assertThat(withoutLength(empty).receive()).isEmpty();
+    assertThat(empty.withHeader("x-amz-cf-id", "1").receive()).isEmpty();
+    for (Sent changed :
+        List.of(
+            withoutLength(empty).withHeader("transfer-encoding", "chunked"),
+            withoutLength(sign(Mode.UNSIGNED, CONTENT)))) {
+      assertThatThrownBy(changed::receive).hasMessageContaining("does not match");
+    }
+  }
+
+  private static Sent withoutLength(Sent sent) {
+    RequestHead head = sent.head();
+    Map<String, List<String>> headers = new HashMap<>(head.headers());
+    headers.remove("content-length");
+    return new Sent(
+        new RequestHead(head.method(), head.rawPath(), head.rawQuery(), headers), sent.body());
+  }
+
   @ParameterizedTest
   @EnumSource
   void acceptsWhatTheSdkSigns(Mode mode) throws IOException {
