@@ -165,7 +165,9 @@ public final class FuzzTargets {
               .getBytes(UTF_8));
     }
 
-    /** A policy that is not public allows an anonymous caller nothing. */
+    /**
+     * A policy that is not public allows nothing to an anonymous caller from an unknown network.
+     */
     public static void fuzzerTestOneInput(byte[] input) {
       BucketPolicy policy;
       try {
@@ -173,8 +175,8 @@ public final class FuzzTargets {
       } catch (MalformedPolicyException _) {
         return;
       }
-      AccessRequest request =
-          AccessRequest.of(S3Action.GET_OBJECT, "b", "alice/k").with("aws:SourceIp", "192.0.2.1");
+      AccessRequest request = AccessRequest.of(S3Action.GET_OBJECT, "b", "alice/k");
+      var _ = policy.evaluate("", request.with("aws:SourceIp", "192.0.2.1"));
       if (policy.evaluate("", request) == BucketPolicy.Decision.ALLOW && !policy.isPublic()) {
         throw new AssertionError("a private policy allowed an anonymous request");
       }

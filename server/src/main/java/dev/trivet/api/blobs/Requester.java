@@ -3,8 +3,8 @@ package dev.trivet.api.blobs;
 import dev.trivet.proto.blobs.PolicyGrant;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * An authenticated or anonymous caller of {@link ObjectStore}.
@@ -26,15 +26,20 @@ public record Requester(Asker asker, List<PolicyGrant> grants) {
         List.of());
   }
 
+  /** The same caller with the grants of another action of the same request. */
+  public Requester with(Requester other) {
+    return new Requester(
+        asker, Stream.concat(grants.stream(), other.grants.stream()).distinct().toList());
+  }
+
   /** The same caller, whose request the bucket's current policy allows. */
   public Requester allowedByPolicy(BucketRecord bucket, boolean mayBypassGovernance) {
-    List<PolicyGrant> all = new ArrayList<>(grants);
-    all.add(
+    PolicyGrant grant =
         PolicyGrant.newBuilder()
             .setBucket(bucket.getName())
             .setPolicyVersion(bucket.getPolicyVersion())
             .setMayBypassGovernance(mayBypassGovernance)
-            .build());
-    return new Requester(asker, all);
+            .build();
+    return with(new Requester(asker, List.of(grant)));
   }
 }

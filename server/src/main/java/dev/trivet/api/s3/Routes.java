@@ -26,8 +26,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Selects a request's operation by its method and subresource. A query parameter that might name
- * another operation is never ignored: {@code PUT /bucket/key?unknown} must not overwrite the key.
+ * Selects a request's operation by its method and subresource. A write never ignores an unknown
+ * query parameter: {@code PUT /bucket/key?unknown} must not overwrite the key. A read does, because
+ * links carry parameters of their own, as in {@code font.woff2?1700000000}.
  */
 final class Routes {
   /** Query parameters that qualify an operation rather than select one. */
@@ -36,6 +37,18 @@ final class Routes {
           "prefix|delimiter|marker|max-(keys|uploads|parts|buckets)|encoding-type|list-type"
               + "|continuation-token|start-after|fetch-owner|bucket-region|versionId|partNumber"
               + "|(key|version-id|upload-id|part-number)-marker|response-.*|[xX]-.*");
+
+  /** The subresources of Amazon S3 that are not implemented. */
+  private static final Pattern UNIMPLEMENTED =
+      Pattern.compile(
+          "abac|accelerate|analytics|encryption|intelligent-tiering|inventory|logging"
+              + "|metadata(Configuration|InventoryTable|JournalTable|Table)|metrics|notification"
+              + "|ownershipControls|publicAccessBlock|renameObject|replication|requestPayment"
+              + "|restore|select|session|torrent|website");
+
+  /** The writes that can address one version of an object. */
+  private static final Pattern VERSIONED_WRITE =
+      Pattern.compile("DELETE |(PUT|DELETE) (tagging|retention|legal-hold|acl)");
 
   private static final Operation LIST_BUCKETS = plain("ListBuckets", Buckets::list);
 
@@ -128,9 +141,12 @@ final class Routes {
     if (operation == null) {
       throw S3Error.METHOD_NOT_ALLOWED.exception().with("Method", method);
     }
-    if (subresource.isEmpty() && !isRead(method)) {
-      requireAbsent(target, "partNumber");
-      if (!method.equals("DELETE") || target.key().isEmpty()) {
+    if (!isRead(method)) {
+      if (subresource.isEmpty()) {
+        requireAbsent(target, "partNumber");
+      }
+      if (target.key().isEmpty()
+          || !VERSIONED_WRITE.matcher(method + " " + subresource).matches()) {
         requireAbsent(target, "versionId");
       }
     }
@@ -152,9 +168,9 @@ final class Routes {
           throw S3Error.INVALID_ARGUMENT.exception("The query has both " + found + " and " + name);
         }
         found = name;
-      } else if (!PARAMETER.matcher(name).matches()
-          // Links carry parameters of their own, such as ?v=2. Subresources have no value.
-          && (!isRead(method) || parameter.getValue().isEmpty())) {
+      } else if (isRead(method)
+          ? parameter.getValue().isEmpty() && UNIMPLEMENTED.matcher(name).matches()
+          : !PARAMETER.matcher(name).matches()) {
         throw S3Error.NOT_IMPLEMENTED.exception("The subresource " + name + " is not implemented");
       }
     }

@@ -7,15 +7,7 @@ import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
-import dev.trivet.proto.etcd.AuthEnableRequest;
-import dev.trivet.proto.etcd.AuthGrpc;
-import dev.trivet.proto.etcd.AuthUserAddRequest;
-import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
-import dev.trivet.proto.etcd.AuthenticateRequest;
 import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,11 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Bucket;
 import software.amazon.awssdk.services.s3.model.DeletedObject;
@@ -55,21 +43,7 @@ final class S3AuthorizationTest {
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     node = new S3Node(directory);
-    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(node.grpc());
-    for (String user : List.of("root", "alice", "bob")) {
-      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());
-    }
-    var _ =
-        auth.userGrantRole(
-            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
-    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
-    Metadata token = new Metadata();
-    token.put(
-        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
-        auth.authenticate(AuthenticateRequest.newBuilder().setName("root").setPassword("p").build())
-            .getToken());
-    root =
-        ClientInterceptors.intercept(node.grpc(), MetadataUtils.newAttachHeadersInterceptor(token));
+    root = node.enableAuthentication("alice", "bob");
     alice = node.client();
     bob = client(createKey(keyOf("bob")));
   }
@@ -145,8 +119,8 @@ final class S3AuthorizationTest {
   @Test
   void aPolicyGrantsExactlyItsActionsAndResources() {
     String bucket = bucketWithObject();
-    S3Client anonymous = client(AnonymousCredentialsProvider.create());
-    setPolicy(
+    S3Client anonymous = node.clientOf(AnonymousCredentialsProvider.create());
+    node.setPolicy(
         bucket,
         """
         {"Effect": "Allow", "Principal": {"AWS": "bob"}, "Action": "s3:*Object", "Resource": "ARN/copy*"},
@@ -166,7 +140,7 @@ final class S3AuthorizationTest {
   @Test
   void aDenyBindsTheOwnerWhoCanStillDeleteThePolicy() {
     String bucket = bucketWithObject();
-    setPolicy(
+    node.setPolicy(
         bucket,
         """
         {"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": "*",
@@ -197,12 +171,6 @@ final class S3AuthorizationTest {
     String bucket = node.newBucket();
     write(alice, bucket, "k");
     return bucket;
-  }
-
-  private void setPolicy(String bucket, String statements) {
-    String policy =
-        "{\"Statement\": [" + statements.replace("ARN", "arn:aws:s3:::" + bucket) + "]}";
-    alice.putBucketPolicy(b -> b.bucket(bucket).policy(policy));
   }
 
   private static void write(S3Client s3, String bucket, String key) {
@@ -239,16 +207,6 @@ final class S3AuthorizationTest {
   }
 
   private S3Client client(AccessKey key) {
-    return client(
-        StaticCredentialsProvider.create(
-            AwsBasicCredentials.create(key.getAccessKeyId(), key.getSecretAccessKey())));
-  }
-
-  /** This HTTP client holds no resources, so the client needs no closing. */
-  private S3Client client(AwsCredentialsProvider credentials) {
-    return node.builder()
-        .credentialsProvider(credentials)
-        .httpClientBuilder(UrlConnectionHttpClient.builder())
-        .build();
+    return node.clientOf(key);
   }
 }

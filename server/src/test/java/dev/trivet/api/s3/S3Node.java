@@ -2,6 +2,7 @@ package dev.trivet.api.s3;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.common.collect.Lists;
 import dev.trivet.Ports;
 import dev.trivet.node.Node;
 import dev.trivet.node.NodeOptions;
@@ -12,10 +13,19 @@ import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
+import dev.trivet.proto.etcd.AuthEnableRequest;
+import dev.trivet.proto.etcd.AuthGrpc;
+import dev.trivet.proto.etcd.AuthUserAddRequest;
+import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
+import dev.trivet.proto.etcd.AuthenticateRequest;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -26,6 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -91,6 +102,53 @@ final class S3Node implements AutoCloseable {
         .forcePathStyle(true)
         .credentialsProvider(StaticCredentialsProvider.create(key))
         .overrideConfiguration(config -> config.retryStrategy(AwsRetryStrategy.doNotRetry()));
+  }
+
+  S3Client clientOf(AccessKey accessKey) {
+    return clientOf(
+        StaticCredentialsProvider.create(
+            AwsBasicCredentials.create(
+                accessKey.getAccessKeyId(), accessKey.getSecretAccessKey())));
+  }
+
+  /** This HTTP client holds no resources, so the client needs no closing. */
+  S3Client clientOf(AwsCredentialsProvider credentials) {
+    return builder()
+        .credentialsProvider(credentials)
+        .httpClientBuilder(UrlConnectionHttpClient.builder())
+        .build();
+  }
+
+  /** Creates a key for a user, and returns a client that signs with it. */
+  S3Client clientOf(Channel root, String user) {
+    return clientOf(
+        AccessKeysGrpc.newBlockingStub(root)
+            .create(CreateAccessKeyRequest.newBuilder().setUser(user).build()));
+  }
+
+  /** Adds root and these users, enables authentication, and returns root's channel. */
+  Channel enableAuthentication(String... users) {
+    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+    for (String user : Lists.asList("root", users)) {
+      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());
+    }
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    Metadata token = new Metadata();
+    token.put(
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+        auth.authenticate(AuthenticateRequest.newBuilder().setName("root").setPassword("p").build())
+            .getToken());
+    return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(token));
+  }
+
+  /** Sets a policy of these statements, in which ARN stands for the bucket's. */
+  void setPolicy(String bucket, String statements) {
+    String policy =
+        "{\"Statement\": [" + statements.replace("ARN", "arn:aws:s3:::" + bucket) + "]}";
+    client.putBucketPolicy(request -> request.bucket(bucket).policy(policy));
   }
 
   S3Presigner presigner() {

@@ -85,21 +85,35 @@ public final class S3Authorizer {
     if (action.isOnPolicy() && isPermitted && access.mayAdminister(bucket)) {
       return requester;
     }
-    BucketConfig policy = ObjectQueries.config(rows, bucket.getName(), BucketConfig.Kind.POLICY);
-    Decision decision =
-        policy == null
-            ? Decision.NONE
-            : decide(policy.getDocument(), identity, withExistingTags(request, rows));
+    Decision decision = decide(identity, withExistingTags(request, bucket, rows), rows);
     if (decision == Decision.DENY || (decision == Decision.NONE && !isPermitted)) {
       throw denied(identity, request);
     }
-    return isPermitted
-        ? requester
-        : requester.allowedByPolicy(bucket, action == S3Action.BYPASS_GOVERNANCE_RETENTION);
+    // Also if the user's own rights suffice: they may be gone when the command is applied.
+    return decision == Decision.ALLOW
+        ? requester.allowedByPolicy(bucket, action == S3Action.BYPASS_GOVERNANCE_RETENTION)
+        : requester;
   }
 
-  private static AccessRequest withExistingTags(AccessRequest request, Rows rows) {
-    if (request.key().isEmpty()) {
+  /** Whether a Deny of the bucket's policy matches the request. */
+  public boolean isDeniedByPolicy(Identity identity, AccessRequest request, Rows rows) {
+    BucketRecord bucket = ObjectQueries.bucket(rows, request.bucket());
+    return bucket != null
+        && decide(identity, withExistingTags(request, bucket, rows), rows) == Decision.DENY;
+  }
+
+  /**
+   * Whether the bucket's policy allows a request to any anonymous caller who uses TLS. The request
+   * must carry the object's tags, as the object may not exist yet.
+   */
+  public boolean isPublic(AccessRequest request, Rows rows) {
+    return decide(Identity.ANONYMOUS, request.with("aws:SecureTransport", "true"), rows)
+        == Decision.ALLOW;
+  }
+
+  private static AccessRequest withExistingTags(
+      AccessRequest request, BucketRecord bucket, Rows rows) {
+    if (request.key().isEmpty() || bucket.getPolicyVersion() == 0) {
       return request;
     }
     String versionId = request.context().getOrDefault("s3:versionid", "");
@@ -107,7 +121,7 @@ public final class S3Authorizer {
       Manifest object = Versions.find(rows, request.bucket(), request.key(), versionId);
       return object == null
           ? request
-          : request.withTags("s3:ExistingObjectTag/", object.getTagsMap());
+          : request.withTags(AccessRequest.EXISTING_TAG, object.getTagsMap());
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.INVALID_ARGUMENT) {
         throw e;
@@ -135,7 +149,12 @@ public final class S3Authorizer {
     };
   }
 
-  private Decision decide(ByteString json, Identity identity, AccessRequest request) {
+  private Decision decide(Identity identity, AccessRequest request, Rows rows) {
+    BucketConfig policy = ObjectQueries.config(rows, request.bucket(), BucketConfig.Kind.POLICY);
+    if (policy == null) {
+      return Decision.NONE;
+    }
+    ByteString json = policy.getDocument();
     CachedPolicy cached = policies.get(request.bucket());
     if (cached == null || !cached.json().equals(json)) {
       try {

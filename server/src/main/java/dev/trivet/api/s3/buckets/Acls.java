@@ -1,12 +1,15 @@
 package dev.trivet.api.s3.buckets;
 
 import dev.trivet.api.s3.call.BodyChecks;
+import dev.trivet.api.s3.call.CannedAcls;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlElement;
 import dev.trivet.api.s3.xml.XmlWriter;
-import java.util.List;
+import dev.trivet.state.objects.Versions;
+import dev.trivet.store.ReadView;
+import java.util.Map;
 
 /**
  * Access control lists. Only the private ACL exists, but many tools read it, or write it back when
@@ -15,6 +18,8 @@ import java.util.List;
 public final class Acls {
   private static final String CANONICAL_USER =
       "xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"CanonicalUser\"";
+
+  private static final String ALL_USERS = "http://acs.amazonaws.com/groups/global/AllUsers";
 
   private Acls() {}
 
@@ -33,26 +38,54 @@ public final class Acls {
             .add("Permission", "FULL_CONTROL"));
   }
 
-  /** PutBucketAcl and PutObjectAcl. A canned ACL has been checked with the other headers. */
+  /** PutBucketAcl and PutObjectAcl. They accept only an ACL that changes nothing. */
   public static void put(S3Call call) {
     String owner =
         owner(call, call.key().isEmpty() ? S3Action.PUT_BUCKET_ACL : S3Action.PUT_OBJECT_ACL);
-    boolean isPrivate =
+    Grants grants =
         call.readBody(
-            BodyChecks.of(call.headers()), body -> body.length == 0 || isPrivate(body, owner));
-    if (!isPrivate) {
+            BodyChecks.of(call.headers()),
+            body -> body.length == 0 ? Grants.PRIVATE : parse(body, owner));
+    if (grants == Grants.OTHER) {
       throw S3Error.NOT_IMPLEMENTED.exception(
           "Only the private ACL is implemented. Use a bucket policy");
+    }
+    if (grants == Grants.PUBLIC_READ || CannedAcls.isPublicRead(call.headers())) {
+      try (ReadView view = call.view()) {
+        Map<String, String> tags =
+            call.key().isEmpty()
+                ? Map.of()
+                : Versions.require(view, call.bucket(), call.key(), call.versionId()).getTagsMap();
+        CannedAcls.requirePublic(call, view, tags);
+      }
     }
     call.respond(200);
   }
 
-  private static boolean isPrivate(byte[] document, String owner) {
-    List<XmlElement> grants =
-        XmlElement.parse(document, "AccessControlPolicy").require("AccessControlList").all("Grant");
-    return grants.size() == 1
-        && owner.equals(grants.getFirst().require("Grantee").textOf("ID"))
-        && grants.getFirst().require("Permission").token().equals("FULL_CONTROL");
+  private enum Grants {
+    PRIVATE,
+    PUBLIC_READ,
+    OTHER
+  }
+
+  private static Grants parse(byte[] document, String owner) {
+    boolean hasOwner = false;
+    boolean isPublic = false;
+    for (XmlElement grant :
+        XmlElement.parse(document, "AccessControlPolicy")
+            .require("AccessControlList")
+            .all("Grant")) {
+      XmlElement grantee = grant.require("Grantee");
+      String permission = grant.require("Permission").token();
+      if (owner.equals(grantee.textOf("ID")) && permission.equals("FULL_CONTROL")) {
+        hasOwner = true;
+      } else if (ALL_USERS.equals(grantee.textOf("URI")) && permission.equals("READ")) {
+        isPublic = true;
+      } else {
+        return Grants.OTHER;
+      }
+    }
+    return !hasOwner ? Grants.OTHER : isPublic ? Grants.PUBLIC_READ : Grants.PRIVATE;
   }
 
   private static String owner(S3Call call, S3Action action) {

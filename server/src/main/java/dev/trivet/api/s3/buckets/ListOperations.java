@@ -7,6 +7,7 @@ import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.call.Transfers;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.http.UriText;
+import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlWriter;
 import dev.trivet.objects.Manifests;
@@ -15,6 +16,7 @@ import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Listing;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Upload;
+import dev.trivet.store.ReadView;
 import java.util.Base64;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -175,13 +177,19 @@ public final class ListOperations {
             .setAfterId(afterId)
             .setLimit(Math.min(limit, MAX_LISTED))
             .build();
-    Listing listing =
-        call.read(
-            action,
-            reader -> {
-              owner = reader.bucket(call.bucket()).getOwner();
-              return limit == 0 ? Listing.getDefaultInstance() : query.apply(reader, request);
-            });
+    AccessRequest access =
+        call.access(action)
+            .with("s3:prefix", request.getPrefix())
+            .with("s3:delimiter", request.getDelimiter());
+    if (action != S3Action.LIST_BUCKET_MULTIPART_UPLOADS) {
+      access = access.with("s3:max-keys", Integer.toString(request.getLimit()));
+    }
+    Listing listing;
+    try (ReadView view = call.view()) {
+      ObjectReader reader = call.reader(view, call.authorize(view, access));
+      owner = reader.bucket(call.bucket()).getOwner();
+      listing = limit == 0 ? Listing.getDefaultInstance() : query.apply(reader, request);
+    }
     addName("Prefix", request.getPrefix());
     if (!request.getDelimiter().isEmpty()) {
       addName("Delimiter", request.getDelimiter());
@@ -196,7 +204,7 @@ public final class ListOperations {
     Manifest manifest = listed.getManifest();
     xml.open(element);
     addName("Key", listed.getKey())
-        .add("LastModified", XmlWriter.timestamp(manifest.getModifiedMillis()));
+        .add("LastModified", XmlWriter.wholeSeconds(manifest.getModifiedMillis()));
     if (!manifest.getIsDeleteMarker()) {
       xml.add("ETag", '"' + Manifests.etag(manifest) + '"')
           .add("Size", manifest.getSizeBytes())

@@ -21,10 +21,6 @@ public record RequestHeaders(Map<String, String> values) {
   private static final Map.Entry<String, String> EMPTY_CHECKSUM =
       Map.entry("x-amz-checksum-crc32", "AAAAAA==");
 
-  /** ACLs that grant nothing to anybody but the bucket's owner. */
-  private static final Set<String> PRIVATE_ACLS =
-      Set.of("private", "bucket-owner-full-control", "bucket-owner-read");
-
   /** The {@code x-amz-} headers that a write may have: implemented, or without any effect. */
   private static final Pattern KNOWN =
       Pattern.compile(
@@ -97,7 +93,7 @@ public record RequestHeaders(Map<String, String> values) {
       }
     }
     if (isWrite) {
-      requireOneOf("x-amz-acl", PRIVATE_ACLS);
+      CannedAcls.requireSupported(this);
       requireOneOf("x-amz-object-ownership", Set.of("BucketOwnerEnforced"));
       // Asks for less durability than every object gets.
       requireOneOf("x-amz-storage-class", Set.of("STANDARD", "REDUCED_REDUNDANCY"));

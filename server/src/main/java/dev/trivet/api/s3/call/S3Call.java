@@ -20,8 +20,10 @@ import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlElement;
 import dev.trivet.api.s3.xml.XmlWriter;
 import dev.trivet.proto.blobs.Deletion;
+import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.Versions;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import java.io.IOException;
@@ -195,10 +197,15 @@ public final class S3Call {
 
   /** An action on the request's bucket or object. */
   public AccessRequest access(S3Action action) {
-    return access(action, bucket(), key(), query("versionId"));
+    return access(action, bucket(), key(), key().isEmpty() ? "" : versionId());
   }
 
-  /** An action on any object, with this request's values for the conditions of a policy. */
+  /**
+   * An action on any object. The context describes only the connection and the version: each
+   * operation adds the other condition keys from its parsed arguments, never from raw parameters.
+   *
+   * @param versionId null or empty for the current version
+   */
   public AccessRequest access(
       S3Action action, String bucket, String key, @Nullable String versionId) {
     Map<String, String> context = new HashMap<>();
@@ -212,29 +219,35 @@ public final class S3Call {
     add.accept("aws:securetransport", Boolean.toString(exchange.isSecure()));
     add.accept("aws:referer", exchange.headers().get("Referer"));
     add.accept("aws:useragent", exchange.headers().get("User-Agent"));
-    add.accept("s3:versionid", versionId);
-    String source = headers.get("x-amz-copy-source");
-    if (source != null) {
-      // In one spelling, so that another one cannot evade a Deny.
-      String path = UriText.decodePath(HeaderText.encode(source));
-      add.accept("s3:x-amz-copy-source", path.startsWith("/") ? path.substring(1) : path);
-      String directive = headers.get("x-amz-metadata-directive");
-      add.accept(
-          "s3:x-amz-metadata-directive",
-          directive == null ? null : directive.toUpperCase(Locale.ROOT));
-    }
-    if (key.isEmpty()) {
-      add.accept("s3:prefix", query("prefix"));
-      add.accept("s3:delimiter", query("delimiter"));
-      add.accept("s3:max-keys", query("max-keys"));
+    if (versionId != null && !versionId.isEmpty()) {
+      // Its hexadecimal digits are parsed without regard to case.
+      add.accept("s3:versionid", versionId.toLowerCase(Locale.ROOT));
     }
     return new AccessRequest(action, bucket, key, context);
   }
 
-  /** Authorizes an action, and runs a query in the same view. */
+  /** Whether the caller may list a key, and so may learn that it does not exist. */
+  public boolean mayList(Rows view, String bucket, String key) {
+    return isAllowed(view, access(S3Action.LIST_BUCKET, bucket, "", null).with("s3:prefix", key));
+  }
+
+  /** Denies access to a missing version or a delete marker, unless the caller may list the key. */
+  public void hideAbsence(Rows view, String bucket, String key, String versionId) {
+    var _ = ObjectQueries.requireBucket(view, bucket);
+    Manifest found = Versions.find(view, bucket, key, versionId);
+    if ((found == null || found.getIsDeleteMarker()) && !mayList(view, bucket, key)) {
+      throw S3Error.ACCESS_DENIED.exception();
+    }
+  }
+
+  /** Authorizes an action on the request's bucket or object, and runs a query in the same view. */
   public <T extends @Nullable Object> T read(S3Action action, Function<ObjectReader, T> query) {
     try (ReadView view = view()) {
-      return query.apply(reader(view, authorize(view, action)));
+      Requester requester = authorize(view, action);
+      if (!key().isEmpty()) {
+        hideAbsence(view, bucket(), key(), versionId());
+      }
+      return query.apply(reader(view, requester));
     }
   }
 

@@ -26,6 +26,8 @@ import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.proto.blobs.UploadName;
+import dev.trivet.state.objects.ObjectConditions;
+import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import java.util.List;
@@ -39,22 +41,77 @@ public final class Copies {
   private static final String SOURCE_VERSION = "x-amz-copy-source-version-id";
   private static final String VERSION_QUERY = "?versionId=";
 
+  private static final int MAX_ATTEMPTS = 8;
+
   private Copies() {}
 
-  /** CopyObject. */
+  /** CopyObject. It starts again if the source is replaced between authorization and apply. */
   public static void copy(S3Call call) {
-    CopyObject.Builder copy = parse(call);
+    CopyObject requested = parse(call).build();
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      Plan plan = plan(call, requested, attempt > 0);
+      try {
+        respond(
+            call,
+            plan,
+            call.writer(plan.requester())
+                .apply(ObjectCommand.newBuilder().setCopy(plan.command())));
+        return;
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.PRECONDITION_FAILED
+            || !plan.command().getSourceConditions().hasVersionIs()) {
+          throw e;
+        }
+      }
+    }
+    throw S3Error.SLOW_DOWN.exception("The source of the copy keeps changing. Try again");
+  }
+
+  /** An authorized copy. */
+  private record Plan(Requester requester, CopyObject command, List<LifecycleRule> rules) {}
+
+  /**
+   * Authorizes a copy with the tags that it will store. Where a policy or a new checksum depends on
+   * the source, the command is pinned to the version that was seen.
+   *
+   * @param isRetry whether a condition has failed in apply, which may have been the client's own
+   */
+  private static Plan plan(S3Call call, CopyObject requested, boolean isRetry) {
+    CopyObject.Builder copy = requested.toBuilder();
     ObjectName source = copy.getSource();
     Algorithm algorithm = ChecksumText.algorithm(call.headers().get("x-amz-checksum-algorithm"));
     Requester requester;
     List<LifecycleRule> rules;
     ObjectRange toDigest = null;
     try (ReadView view = call.view()) {
-      requester = ObjectHeaders.authorizePut(call, view, copy.getAttributes());
-      requester = authorizeSource(call, view, requester, source);
+      Requester reading = authorizeSource(call, view, source);
+      ObjectReader reader = call.reader(view, reading);
+      Manifest manifest = requireSource(call, view, reader, source);
+      if (!copy.getReplaceTags()) {
+        copy.getAttributesBuilder().clearTags().putAllTags(manifest.getTagsMap());
+        if (manifest.getTagsCount() > 0) {
+          S3Action getTags =
+              source.getVersionId().isEmpty()
+                  ? S3Action.GET_OBJECT_TAGGING
+                  : S3Action.GET_OBJECT_VERSION_TAGGING;
+          reading = call.authorizeAlso(view, reading, read(call, source).withAction(getTags));
+        }
+      }
+      AccessRequest put =
+          withSource(call.access(S3Action.PUT_OBJECT), source)
+              .with("s3:x-amz-metadata-directive", copy.getReplaceMetadata() ? "REPLACE" : "COPY");
+      requester = ObjectAccess.authorizePut(call, view, put, copy.getAttributes()).with(reading);
+      requester = ObjectAccess.authorizeConditions(call, view, requester, copy.getConditions());
+      if (isRetry) {
+        ObjectConditions.check(copy.getSourceConditions(), manifest);
+        ObjectConditions.check(
+            copy.getConditions(), ObjectQueries.head(view, call.bucket(), call.key()));
+      }
+      if (hasPolicy(view, source.getBucket()) || hasPolicy(view, call.bucket())) {
+        // Tags change without a new version, so the command carries those that were authorized.
+        copy.setReplaceTags(true).getSourceConditionsBuilder().setVersionIs(manifest.getVersion());
+      }
       rules = ObjectHeaders.lifecycleRules(view, call.bucket());
-      ObjectReader reader = call.reader(view, requester);
-      Manifest manifest = requireSource(reader, source);
       Checksum stored = manifest.getChecksum();
       if (algorithm != Algorithm.NONE
           && (stored.getAlgorithm() != algorithm || stored.getIsComposite())) {
@@ -65,14 +122,21 @@ public final class Copies {
     if (toDigest != null) {
       copy.setChecksum(toDigest.checksum(algorithm));
     }
-    ObjectResult result = call.writer(requester).apply(ObjectCommand.newBuilder().setCopy(copy));
+    return new Plan(requester, copy.build(), rules);
+  }
+
+  private static boolean hasPolicy(Rows view, String bucket) {
+    return ObjectQueries.requireBucket(view, bucket).getPolicyVersion() != 0;
+  }
+
+  private static void respond(S3Call call, Plan plan, ObjectResult result) {
     Manifest manifest = result.getManifest();
     ObjectHeaders.setVersion(call, manifest);
-    ObjectHeaders.setExpiration(call, rules, manifest);
-    setSourceVersion(call, source, result.getSourceVersionId());
+    ObjectHeaders.setExpiration(call, plan.rules(), manifest);
+    setSourceVersion(call, plan.command().getSource(), result.getSourceVersionId());
     XmlWriter xml =
         XmlWriter.document("CopyObjectResult")
-            .add("LastModified", XmlWriter.timestamp(manifest.getModifiedMillis()))
+            .add("LastModified", XmlWriter.wholeSeconds(manifest.getModifiedMillis()))
             .add("ETag", ObjectHeaders.etag(manifest));
     call.respond(ChecksumText.add(xml, manifest.getChecksum(), manifest.getPartCount()));
   }
@@ -121,9 +185,10 @@ public final class Copies {
     ObjectRange content;
     Upload upload;
     try (ReadView view = call.view()) {
-      requester = authorizeSource(call, view, call.authorize(view, S3Action.PUT_OBJECT), source);
+      AccessRequest put = withSource(ObjectAccess.putToUpload(call, view, name), source);
+      requester = call.authorize(view, put).with(authorizeSource(call, view, source));
       ObjectReader reader = call.reader(view, requester);
-      Manifest manifest = requireSource(reader, source);
+      Manifest manifest = requireSource(call, view, reader, source);
       if (!Preconditions.isModified(Preconditions.ofCopySource(call.headers()), manifest)) {
         throw S3Error.PRECONDITION_FAILED.exception();
       }
@@ -141,7 +206,7 @@ public final class Copies {
         call.writer(requester).copyPart(name, number, content, upload.getChecksum().getAlgorithm());
     XmlWriter xml =
         XmlWriter.document("CopyPartResult")
-            .add("LastModified", XmlWriter.timestamp(part.getModifiedMillis()))
+            .add("LastModified", XmlWriter.wholeSeconds(part.getModifiedMillis()))
             .add("ETag", ObjectHeaders.quoted(part.getEtag()));
     call.respond(ChecksumText.add(xml, part.getChecksum()));
   }
@@ -162,21 +227,27 @@ public final class Copies {
         .build();
   }
 
-  private static Requester authorizeSource(
-      S3Call call, Rows view, Requester requester, ObjectName source) {
-    boolean isCurrent = source.getVersionId().isEmpty();
-    AccessRequest read =
-        call.access(
-            isCurrent ? S3Action.GET_OBJECT : S3Action.GET_OBJECT_VERSION,
-            source.getBucket(),
-            source.getKey(),
-            isCurrent ? null : source.getVersionId());
-    Requester both = call.authorizeAlso(view, requester, read);
-    call.requireOwner(view, source.getBucket(), "x-amz-source-expected-bucket-owner");
-    return both;
+  /** The source has one spelling, without its version, so that no other can evade a Deny. */
+  private static AccessRequest withSource(AccessRequest request, ObjectName source) {
+    return request.with("s3:x-amz-copy-source", source.getBucket() + "/" + source.getKey());
   }
 
-  private static Manifest requireSource(ObjectReader reader, ObjectName source) {
+  private static AccessRequest read(S3Call call, ObjectName source) {
+    return withSource(
+        ObjectAccess.read(call, source.getBucket(), source.getKey(), source.getVersionId()),
+        source);
+  }
+
+  private static Requester authorizeSource(S3Call call, Rows view, ObjectName source) {
+    Requester requester =
+        call.backend().authorizer().require(call.identity(), read(call, source), view);
+    call.requireOwner(view, source.getBucket(), "x-amz-source-expected-bucket-owner");
+    return requester;
+  }
+
+  private static Manifest requireSource(
+      S3Call call, Rows view, ObjectReader reader, ObjectName source) {
+    call.hideAbsence(view, source.getBucket(), source.getKey(), source.getVersionId());
     try {
       return reader.head(source.getBucket(), source.getKey(), source.getVersionId());
     } catch (TrivetException e) {

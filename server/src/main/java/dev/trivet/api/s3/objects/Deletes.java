@@ -17,7 +17,6 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** DeleteObject and DeleteObjects. */
@@ -161,6 +160,11 @@ public final class Deletes {
       AccessRequest delete = call.access(action, call.bucket(), deletion.getKey(), versionId);
       Requester allowed = call.backend().authorizer().require(call.identity(), delete, view);
       call.requireOwner(view, call.bucket(), "x-amz-expected-bucket-owner");
+      if (ObjectAccess.revealsMoreThanExistence(deletion.getConditions())) {
+        AccessRequest read =
+            ObjectAccess.read(call, call.bucket(), deletion.getKey(), deletion.getVersionId());
+        allowed = call.authorizeAlso(view, allowed, read);
+      }
       // Some tools always send the header; it matters only for a version in a bucket with locks.
       if (command.getBypassGovernance()
           && versionId != null
@@ -170,14 +174,8 @@ public final class Deletes {
                 S3Action.BYPASS_GOVERNANCE_RETENTION, call.bucket(), deletion.getKey(), versionId);
         allowed = call.authorizeAlso(view, allowed, bypass);
       }
-      requester = requester == null ? allowed : merge(requester, allowed);
+      requester = requester == null ? allowed : requester.with(allowed);
       command.addObjects(deletion);
-    }
-
-    private static Requester merge(Requester first, Requester second) {
-      return new Requester(
-          first.asker(),
-          Stream.concat(first.grants().stream(), second.grants().stream()).distinct().toList());
     }
 
     List<DeletedObject> apply() {

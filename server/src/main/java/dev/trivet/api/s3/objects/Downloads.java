@@ -87,17 +87,12 @@ public final class Downloads {
       return call.authorize(view, action);
     } catch (S3AuthException e) {
       if (call.versionId().isEmpty()
-          && mayList(call, view)
+          && call.mayList(view, call.bucket(), call.key())
           && ObjectQueries.head(view, call.bucket(), call.key()) == null) {
         throw notFound(call);
       }
       throw e;
     }
-  }
-
-  private static boolean mayList(S3Call call, Rows view) {
-    AccessRequest list = call.access(S3Action.LIST_BUCKET, call.bucket(), "", null);
-    return call.isAllowed(view, list.with("s3:prefix", call.key()));
   }
 
   private static S3Exception notFound(S3Call call) {
@@ -111,8 +106,11 @@ public final class Downloads {
   private static Manifest find(S3Call call, Rows view, ObjectReader reader) {
     String versionId = call.versionId();
     Manifest manifest = reader.find(call.bucket(), call.key(), versionId);
+    if (manifest == null || manifest.getIsDeleteMarker()) {
+      call.hideAbsence(view, call.bucket(), call.key(), versionId);
+    }
     if (manifest == null) {
-      throw mayList(call, view) ? notFound(call) : S3Error.ACCESS_DENIED.exception();
+      throw notFound(call);
     }
     if (manifest.getIsDeleteMarker()) {
       S3Exception error =
@@ -200,7 +198,9 @@ public final class Downloads {
           call.versionId().isEmpty()
               ? S3Action.GET_OBJECT_ATTRIBUTES
               : S3Action.GET_OBJECT_VERSION_ATTRIBUTES;
-      ObjectReader reader = call.reader(view, authorize(call, view, action));
+      AccessRequest read = ObjectAccess.read(call, call.bucket(), call.key(), call.versionId());
+      ObjectReader reader =
+          call.reader(view, call.authorizeAlso(view, authorize(call, view, action), read));
       Manifest manifest = find(call, view, reader);
       if (wanted.contains("ETag")) {
         xml.add("ETag", Manifests.etag(manifest));

@@ -1,6 +1,7 @@
 package dev.trivet.api.s3.objects;
 
 import dev.trivet.api.blobs.ContentUpload;
+import dev.trivet.api.blobs.ObjectReader;
 import dev.trivet.api.blobs.ObjectWriter;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.s3.auth.VerifiedBody;
@@ -61,7 +62,7 @@ public final class Multiparts {
     }
     Requester requester;
     try (ReadView view = call.view()) {
-      requester = ObjectHeaders.authorizePut(call, view, create.getAttributes());
+      requester = ObjectAccess.authorizePut(call, view, create.getAttributes());
     }
     Upload upload =
         call.writer(requester)
@@ -96,7 +97,7 @@ public final class Multiparts {
     Requester requester;
     Algorithm required;
     try (ReadView view = call.view()) {
-      requester = call.authorize(view, S3Action.PUT_OBJECT);
+      requester = call.authorize(view, ObjectAccess.putToUpload(call, view, name));
       Upload upload = call.reader(view, requester).checkPart(name, number, Math.max(0, length));
       required = upload.getChecksum().getAlgorithm();
     }
@@ -137,7 +138,11 @@ public final class Multiparts {
     ObjectWriter writer;
     List<LifecycleRule> rules;
     try (ReadView view = call.view()) {
-      writer = call.writer(call.authorize(view, S3Action.PUT_OBJECT));
+      Requester requester =
+          call.authorize(view, ObjectAccess.putToUpload(call, view, complete.getUpload()));
+      writer =
+          call.writer(
+              ObjectAccess.authorizeConditions(call, view, requester, complete.getConditions()));
       rules = ObjectHeaders.lifecycleRules(view, call.bucket());
     }
     complete.addAllParts(call.readBody(BodyChecks.md5Only(call.headers()), Multiparts::parseParts));
@@ -174,9 +179,12 @@ public final class Multiparts {
 
   /** AbortMultipartUpload. */
   public static void abort(S3Call call) {
-    var _ =
-        call.writer(S3Action.ABORT_MULTIPART_UPLOAD)
-            .apply(ObjectCommand.newBuilder().setAbortUpload(uploadName(call)));
+    UploadName name = uploadName(call);
+    Requester requester;
+    try (ReadView view = call.view()) {
+      requester = ObjectAccess.authorizeOnUpload(call, view, S3Action.ABORT_MULTIPART_UPLOAD, name);
+    }
+    var _ = call.writer(requester).apply(ObjectCommand.newBuilder().setAbortUpload(name));
     call.respond(204);
   }
 
@@ -186,13 +194,17 @@ public final class Multiparts {
     int limit = Math.min(call.queryCount("max-parts", MAX_LISTED), MAX_LISTED);
     XmlWriter xml =
         XmlWriter.document("ListPartsResult").add("Bucket", call.bucket()).add("Key", call.key());
-    PartListing listing =
-        call.read(
-            S3Action.LIST_MULTIPART_UPLOAD_PARTS,
-            reader -> {
-              S3Call.addUser(xml, "Owner", reader.bucket(call.bucket()).getOwner());
-              return reader.listParts(uploadName(call), after, Math.max(1, limit));
-            });
+    UploadName name = uploadName(call);
+    PartListing listing;
+    try (ReadView view = call.view()) {
+      ObjectReader reader =
+          call.reader(
+              view,
+              ObjectAccess.authorizeOnUpload(
+                  call, view, S3Action.LIST_MULTIPART_UPLOAD_PARTS, name));
+      S3Call.addUser(xml, "Owner", reader.bucket(call.bucket()).getOwner());
+      listing = reader.listParts(name, after, Math.max(1, limit));
+    }
     List<Part> parts = limit == 0 ? List.of() : listing.getPartsList();
     S3Call.addUser(xml, "Initiator", listing.getUpload().getInitiator())
         .add("UploadId", listing.getUpload().getUploadId())
@@ -205,7 +217,7 @@ public final class Multiparts {
     for (Part part : parts) {
       xml.open("Part")
           .add("PartNumber", part.getNumber())
-          .add("LastModified", XmlWriter.timestamp(part.getModifiedMillis()))
+          .add("LastModified", XmlWriter.wholeSeconds(part.getModifiedMillis()))
           .add("ETag", ObjectHeaders.quoted(part.getEtag()))
           .add("Size", part.getSizeBytes());
       ChecksumText.add(xml, part.getChecksum()).close();

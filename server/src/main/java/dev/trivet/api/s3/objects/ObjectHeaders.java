@@ -1,7 +1,6 @@
 package dev.trivet.api.s3.objects;
 
 import com.google.common.base.Utf8;
-import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.s3.call.RequestHeaders;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.call.Tags;
@@ -9,7 +8,6 @@ import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.http.HeaderText;
 import dev.trivet.api.s3.http.HttpDates;
 import dev.trivet.api.s3.http.UriText;
-import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlWriter;
 import dev.trivet.objects.Manifests;
@@ -134,28 +132,6 @@ final class ObjectHeaders {
     return status.equals("ON");
   }
 
-  /** Authorizes writing an object with these attributes, some of which need a permission each. */
-  static Requester authorizePut(S3Call call, Rows view, ObjectAttributes attributes) {
-    Map<String, String> tags = attributes.getTagsMap();
-    Requester requester = call.authorize(view, tagging(call, S3Action.PUT_OBJECT, tags));
-    if (attributes.getTagsCount() > 0) {
-      requester =
-          call.authorizeAlso(view, requester, tagging(call, S3Action.PUT_OBJECT_TAGGING, tags));
-    }
-    if (attributes.hasRetention()) {
-      requester = call.authorizeAlso(view, requester, call.access(S3Action.PUT_OBJECT_RETENTION));
-    }
-    if (attributes.hasLegalHold()) {
-      requester = call.authorizeAlso(view, requester, call.access(S3Action.PUT_OBJECT_LEGAL_HOLD));
-    }
-    return requester;
-  }
-
-  /** An action that writes these tags. */
-  static AccessRequest tagging(S3Call call, S3Action action, Map<String, String> tags) {
-    return call.access(action).withTags("s3:RequestObjectTag/", tags);
-  }
-
   /** Sets the content type, the stored headers and the user's metadata. */
   static void describeContent(S3Call call, Manifest manifest) {
     String type = manifest.getContentType();
@@ -192,8 +168,11 @@ final class ObjectHeaders {
 
   /** Sets the tag count, retention and legal hold, as far as the caller may see them. */
   static void describeProtected(S3Call call, Rows view, Manifest manifest) {
-    if (manifest.getTagsCount() > 0
-        && call.isAllowed(view, call.access(S3Action.GET_OBJECT_TAGGING))) {
+    S3Action getTags =
+        call.versionId().isEmpty()
+            ? S3Action.GET_OBJECT_TAGGING
+            : S3Action.GET_OBJECT_VERSION_TAGGING;
+    if (manifest.getTagsCount() > 0 && call.isAllowed(view, call.access(getTags))) {
       call.setHeader("x-amz-tagging-count", Integer.toString(manifest.getTagsCount()));
     }
     Retention retention = manifest.getRetention();

@@ -44,7 +44,7 @@ public final class ObjectSettings {
             : S3Action.PUT_OBJECT_VERSION_TAGGING;
     Requester requester;
     try (ReadView view = call.view()) {
-      requester = call.authorize(view, ObjectHeaders.tagging(call, action, tags));
+      requester = call.authorize(view, ObjectAccess.tagging(call, action, tags));
     }
     UpdateObject.Builder update = UpdateObject.newBuilder();
     update.getTagsBuilder().putAllTags(tags);

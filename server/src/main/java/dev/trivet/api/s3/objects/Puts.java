@@ -28,6 +28,11 @@ import java.util.function.Function;
 
 /** PutObject and POST uploads from browsers. */
 public final class Puts {
+  private static final String FILENAME = "${filename}";
+
+  /** How much the file's name may add to a form's fields. */
+  private static final int MAX_EXPANSION_CHARS = 64 << 10;
+
   private final BodyReceiver receiver;
 
   public Puts(BodyReceiver receiver) {
@@ -70,7 +75,8 @@ public final class Puts {
     Requester requester;
     List<LifecycleRule> rules;
     try (ReadView view = call.view()) {
-      requester = ObjectHeaders.authorizePut(call, view, attributes);
+      requester = ObjectAccess.authorizePut(call, view, attributes);
+      requester = ObjectAccess.authorizeConditions(call, view, requester, put.getConditions());
       call.reader(view, requester).checkPut(put, Math.max(0, length));
       rules = ObjectHeaders.lifecycleRules(view, call.bucket());
     }
@@ -90,12 +96,11 @@ public final class Puts {
   /** PostObject: an upload from an HTML form, authorized by the form's signed policy. */
   public void post(S3Call request) {
     FormReader form = openForm(request);
-    Map<String, String> fields = new HashMap<>(form.fields());
-    String key = fields.getOrDefault("key", "").replace("${filename}", form.filename());
+    Map<String, String> fields = withFilename(form);
+    String key = fields.getOrDefault("key", "");
     if (key.isEmpty()) {
       throw S3Error.INVALID_ARGUMENT.exception("The form needs the field key before the file");
     }
-    fields.put("key", key);
     PostGrant grant = request.backend().authenticator().authenticateForm(request.bucket(), fields);
     if (fields.containsKey("acl")) {
       fields.put("x-amz-acl", fields.get("acl"));
@@ -114,6 +119,22 @@ public final class Puts {
               return Map.of();
             });
     respondToForm(call, ObjectHeaders.etag(manifest));
+  }
+
+  /** As in Amazon S3, the name is filled into every field before the form's policy is checked. */
+  private static Map<String, String> withFilename(FormReader form) {
+    Map<String, String> fields = new HashMap<>();
+    long addedChars = 0;
+    for (Map.Entry<String, String> field : form.fields().entrySet()) {
+      String value = field.getValue();
+      int uses = (value.length() - value.replace(FILENAME, "").length()) / FILENAME.length();
+      addedChars += (long) uses * form.filename().length();
+      if (addedChars > MAX_EXPANSION_CHARS) {
+        throw S3Error.MAX_POST_PRE_DATA_LENGTH_EXCEEDED_ERROR.exception();
+      }
+      fields.put(field.getKey(), value.replace(FILENAME, form.filename()));
+    }
+    return fields;
   }
 
   private static FormReader openForm(S3Call call) {

@@ -49,8 +49,10 @@ public final class BucketPolicy {
     return decision;
   }
 
-  /** Whether a statement allows something to anonymous callers, under whatever conditions. */
+  /** Whether a statement allows something to anonymous callers outside of fixed networks. */
   public boolean isPublic() {
-    return statements.stream().anyMatch(each -> !each.isDeny() && each.isForEveryone());
+    return statements.stream()
+        .filter(each -> !each.isDeny() && each.isForEveryone())
+        .anyMatch(each -> each.conditions().stream().noneMatch(Condition::excludesThePublic));
   }
 }

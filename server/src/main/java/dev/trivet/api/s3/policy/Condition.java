@@ -3,7 +3,6 @@ package dev.trivet.api.s3.policy;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
@@ -15,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Condition {
   private static final String USERNAME = "aws:username";
+  private static final String SOURCE_IP = "aws:SourceIp";
   private static final String IF_EXISTS = "IfExists";
   private static final List<String> KEYS =
       List.of(
-          "aws:SourceIp",
+          SOURCE_IP,
           "aws:SecureTransport",
           "aws:Referer",
           "aws:UserAgent",
@@ -33,7 +33,9 @@ final class Condition {
   /** Followed by a tag's key. */
   private static final Pattern TAG_KEY = Pattern.compile("(?i)s3:(Existing|Request)ObjectTag/.+");
 
+  private final String operator;
   private final String key;
+  private final List<String> values;
 
   /** Each tests the request's value and the user's name. */
   private final List<BiPredicate<String, String>> matchers;
@@ -41,15 +43,22 @@ final class Condition {
   private final boolean isNegated;
   private final boolean holdsIfAbsent;
 
-  private Condition(
-      String key,
-      List<BiPredicate<String, String>> matchers,
-      boolean isNegated,
-      boolean holdsIfAbsent) {
-    this.key = key.toLowerCase(Locale.ROOT);
-    this.matchers = matchers;
-    this.isNegated = isNegated;
-    this.holdsIfAbsent = holdsIfAbsent;
+  private Condition(String operator, String key, List<String> values) {
+    this.operator = operator;
+    this.key = key;
+    this.values = values;
+    this.isNegated = operator.contains("Not");
+    if (operator.equals("Null")) {
+      List<Boolean> wanted = values.stream().map(Condition::bool).toList();
+      this.matchers = List.of((_, _) -> wanted.contains(false));
+      this.holdsIfAbsent = wanted.contains(true);
+    } else {
+      boolean isOptional = operator.endsWith(IF_EXISTS);
+      String name =
+          operator.substring(0, operator.length() - (isOptional ? IF_EXISTS.length() : 0));
+      this.matchers = values.stream().map(value -> matcher(name, value)).toList();
+      this.holdsIfAbsent = isOptional || isNegated;
+    }
   }
 
   static Condition parse(String operator, String key, List<String> values) {
@@ -61,26 +70,40 @@ final class Condition {
               + KEYS
               + " or an object tag.");
     }
-    if (operator.equals("Null")) {
-      List<Boolean> wanted = values.stream().map(Condition::bool).toList();
-      return new Condition(
-          key, List.of((_, _) -> wanted.contains(false)), false, wanted.contains(true));
-    }
-    boolean isOptional = operator.endsWith(IF_EXISTS);
-    String name = operator.substring(0, operator.length() - (isOptional ? IF_EXISTS.length() : 0));
-    boolean isNegated = name.contains("Not");
-    return new Condition(
-        key,
-        values.stream().map(value -> matcher(name, value)).toList(),
-        isNegated,
-        isOptional || isNegated);
+    return new Condition(operator, key, values);
   }
 
   boolean holds(String user, AccessRequest request) {
-    String actual = key.equals(USERNAME) && !user.isEmpty() ? user : request.context().get(key);
-    return actual == null
+    String actual = key.equalsIgnoreCase(USERNAME) && !user.isEmpty() ? user : request.valueOf(key);
+    return (actual == null || (actual.isEmpty() && isEmptyAbsent()))
         ? holdsIfAbsent
         : matchers.stream().anyMatch(matcher -> matcher.test(actual, user)) != isNegated;
+  }
+
+  /**
+   * A listing is the same whether its prefix or delimiter is empty or omitted. Both compare as the
+   * empty string, and both are absent for an operator that asks about presence.
+   */
+  private boolean isEmptyAbsent() {
+    return (key.equalsIgnoreCase("s3:prefix") || key.equalsIgnoreCase("s3:delimiter"))
+        && (operator.equals("Null") || (operator.endsWith(IF_EXISTS) && !isNegated));
+  }
+
+  /** Whether only named users or callers from fixed networks can meet this condition. */
+  boolean excludesThePublic() {
+    if (key.equalsIgnoreCase(USERNAME)) {
+      return !holdsIfAbsent;
+    }
+    return key.equalsIgnoreCase(SOURCE_IP)
+        && operator.equals("IpAddress")
+        && values.stream().allMatch(Condition::isNarrow);
+  }
+
+  /** As in Amazon S3, a range wider than /8 in IPv4 or /32 in IPv6 counts as the public. */
+  private static boolean isNarrow(String cidr) {
+    String[] parts = cidr.split("/", 2);
+    int minBits = address(parts[0]).length == Integer.BYTES ? 8 : 32;
+    return parts.length == 1 || Long.parseLong(parts[1]) >= minBits;
   }
 
   private static BiPredicate<String, String> matcher(String operator, String value) {

@@ -36,6 +36,11 @@ public final class XmlWriter {
     return TIMESTAMP.format(Instant.ofEpochMilli(epochMillis));
   }
 
+  /** Formats a time in whole seconds, so that it equals the {@code Last-Modified} header. */
+  public static String wholeSeconds(long epochMillis) {
+    return timestamp(epochMillis - Math.floorMod(epochMillis, 1000));
+  }
+
   public XmlWriter open(String name) {
     out.append('<').append(name).append('>');
     open.push(name);

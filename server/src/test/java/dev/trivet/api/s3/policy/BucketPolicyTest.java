@@ -29,6 +29,23 @@ final class BucketPolicyTest {
     assertThat(policy.evaluate("", on(LIST_BUCKET, ""))).isEqualTo(NONE);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "IpAddress, aws:SourceIp, 10.0.0.0/24, false",
+    "IpAddress, aws:SourceIp, 2001:db8::/32, false",
+    "IpAddress, aws:SourceIp, 0.0.0.0/1, true",
+    "IpAddress, aws:SourceIp, ::/8, true",
+    "NotIpAddress, aws:SourceIp, 10.0.0.0/24, true",
+    "StringLike, aws:username, *, false",
+    "StringLike, aws:Referer, https://example.com/*, true"
+  })
+  void aPolicyIsPublicUnlessItIsLimitedToUsersOrFixedNetworks(
+      String operator, String key, String value, boolean isPublic) {
+    String condition = ",'Condition':{'%s':{'%s':'%s'}}}".formatted(operator, key, value);
+
+    assertThat(policy(PUBLIC_READ.replace("}", condition)).isPublic()).isEqualTo(isPublic);
+  }
+
   @Test
   void aDenyOverridesAnAllowForTheUsersThatItNames() {
     BucketPolicy policy =
