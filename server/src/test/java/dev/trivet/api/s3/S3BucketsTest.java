@@ -7,7 +7,10 @@ import dev.trivet.api.s3.http.RawConnection;
 import dev.trivet.api.s3.http.RawConnection.Response;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -161,6 +164,69 @@ final class S3BucketsTest {
     assertThat(s3.getBucketTagging(get -> get.bucket(bucket)).tagSet()).containsExactly(tag);
     assertThat(s3.headObject(head -> head.bucket(bucket).key("k")).expiration())
         .endsWith("rule-id=\"all\"");
+  }
+
+  @Test
+  void aLifecycleConfigurationReturnsItsMinimumTransitionSize() {
+    String bucket = node.newBucket();
+    LifecycleRule rule =
+        LifecycleRule.builder()
+            .id("old")
+            .status("Enabled")
+            .expiration(expire -> expire.days(30))
+            .build();
+    for (String size : Arrays.asList("varies_by_storage_class", null, "all_storage_classes_128K")) {
+      s3.putBucketLifecycleConfiguration(
+          put ->
+              put.bucket(bucket)
+                  .transitionDefaultMinimumObjectSize(size)
+                  .lifecycleConfiguration(config -> config.rules(rule)));
+
+      assertThat(
+              s3.getBucketLifecycleConfiguration(get -> get.bucket(bucket))
+                  .transitionDefaultMinimumObjectSizeAsString())
+          .isEqualTo(size == null ? "all_storage_classes_128K" : size);
+    }
+  }
+
+  @Test
+  void aNewBucketKeepsItsTagsAndCreatingItAgainDoesNotReplaceThem() {
+    Tag tag = Tag.builder().key("team").value("web").build();
+    Consumer<Tag> create =
+        each ->
+            s3.createBucket(b -> b.bucket("tagged").createBucketConfiguration(c -> c.tags(each)));
+
+    create.accept(tag);
+    create.accept(tag);
+
+    assertThat(errorOf(() -> create.accept(tag.toBuilder().value("other").build())))
+        .isEqualTo("409 BucketAlreadyOwnedByYou");
+    assertThat(s3.getBucketTagging(get -> get.bucket("tagged")).tagSet()).containsExactly(tag);
+  }
+
+  @Test
+  void listingsAndCopiesReportTheSameTimeAsHead() {
+    String bucket = node.newBucket();
+    put(bucket, "x");
+    Instant copied =
+        s3.copyObject(
+                b ->
+                    b.sourceBucket(bucket)
+                        .sourceKey("k")
+                        .destinationBucket(bucket)
+                        .destinationKey("copy"))
+            .copyObjectResult()
+            .lastModified();
+
+    assertThat(
+            List.of(
+                copied,
+                s3.listObjectsV2(list -> list.bucket(bucket)).contents().getFirst().lastModified(),
+                s3.listObjectVersions(list -> list.bucket(bucket))
+                    .versions()
+                    .getFirst()
+                    .lastModified()))
+        .containsOnly(s3.headObject(head -> head.bucket(bucket).key("copy")).lastModified());
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /** Requests that no SDK would send, and slow ones. The bucket is public, so none is signed. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -166,6 +168,68 @@ final class S3RawRequestsTest {
     assertThat(keys()).isEmpty();
     assertThat(request("POST", "", form + "\r\n--cut--\r\n", FORM).summary()).isEqualTo("204");
     assertThat(request("GET", "/up/a.txt", "").body()).isEqualTo(file);
+  }
+
+  @Test
+  void aFormsFilenameIsFilledIntoEveryFieldUpToALimit() throws IOException {
+    String form =
+        """
+        --cut
+        Content-Disposition: form-data; name="key"
+
+        k
+        --cut
+        Content-Disposition: form-data; name="x-amz-meta-name"
+
+        was ${filename}
+        --cut
+        Content-Disposition: form-data; name="file"; filename="a.txt"
+
+        x
+        --cut--
+        """
+            .replace("\n", "\r\n");
+    String inflated =
+        form.replace("was ", "${filename}".repeat(500)).replace("a.txt", "a".repeat(200));
+
+    assertThat(request("POST", "", form, FORM).summary()).isEqualTo("204");
+    assertThat(request("GET", "/k", "").headers()).containsEntry("x-amz-meta-name", "was a.txt");
+    assertThat(request("POST", "", inflated, FORM).summary())
+        .isEqualTo("400 MaxPostPreDataLengthExceededError");
+  }
+
+  @Test
+  void aReadIgnoresUnknownParametersButNotTheSubresourcesOfAmazonS3() throws IOException {
+    request("PUT", "/font", "text");
+
+    for (String query : List.of("v=2", "1700000000", "dd67030699838ea6", "v=", "download", "=")) {
+      assertThat(request("GET", "/font?" + query, "").body()).as(query).isEqualTo("text");
+    }
+    assertThat(request("GET", "?1700000000", "").body()).contains("<Key>font</Key>");
+    for (String path : List.of("/font?torrent", "?website", "?encryption=", "?metrics&id=1")) {
+      assertThat(request("GET", path, "").summary()).as(path).isEqualTo("501 NotImplemented");
+    }
+  }
+
+  @Test
+  void aWrongSignatureIsReportedWithWhatTheServerSigned() throws IOException {
+    String link;
+    try (S3Presigner presigner = node.presigner()) {
+      link =
+          presigner
+              .presignGetObject(
+                  get ->
+                      get.signatureDuration(Duration.ofHours(1))
+                          .getObjectRequest(b -> b.bucket(bucket).key("k")))
+              .url()
+              .getQuery();
+    }
+
+    Response response = request("GET", "/k?" + link, "", "Host: upstream:9000");
+
+    assertThat(response.summary()).isEqualTo("403 SignatureDoesNotMatch");
+    assertThat(response.body())
+        .contains("<StringToSign>AWS4-HMAC-SHA256", "<CanonicalRequest>GET", "host:upstream:9000");
   }
 
   @Test

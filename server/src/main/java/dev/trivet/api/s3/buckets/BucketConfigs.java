@@ -24,20 +24,25 @@ public final class BucketConfigs {
   private BucketConfigs() {}
 
   public static void getLifecycle(S3Call call) {
-    call.respond(
-        LifecycleXml.write(
-            get(
-                call,
-                S3Action.GET_LIFECYCLE_CONFIGURATION,
-                Kind.LIFECYCLE,
-                S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION)));
+    BucketConfig config =
+        get(
+            call,
+            S3Action.GET_LIFECYCLE_CONFIGURATION,
+            Kind.LIFECYCLE,
+            S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION);
+    call.setHeader(LifecycleXml.MINIMUM_SIZE_HEADER, LifecycleXml.minimumSize(config));
+    call.respond(LifecycleXml.write(config));
   }
 
   public static void putLifecycle(S3Call call) {
     ObjectWriter writer = call.writer(S3Action.PUT_LIFECYCLE_CONFIGURATION);
     BucketConfig config =
-        call.readXml(LifecycleXml::read, "LifecycleConfiguration", "BucketLifecycleConfiguration");
+        LifecycleXml.withMinimumSize(
+            call.readXml(
+                LifecycleXml::read, "LifecycleConfiguration", "BucketLifecycleConfiguration"),
+            call.headers().get(LifecycleXml.MINIMUM_SIZE_HEADER));
     set(call, writer, Kind.LIFECYCLE, config);
+    call.setHeader(LifecycleXml.MINIMUM_SIZE_HEADER, LifecycleXml.minimumSize(config));
     call.respond(200);
   }
 
@@ -77,6 +82,18 @@ public final class BucketConfigs {
         call.readXml(xml -> Tags.fromXml(xml, Tags.MAX_OF_BUCKET), "Tagging");
     set(call, writer, Kind.TAGS, tags.isEmpty() ? null : document(Tags.toXml(tags).finish()));
     call.respond(204);
+  }
+
+  /** Stores the tags of CreateBucket, which never replace others. */
+  static void putFirstTags(S3Call call, Map<String, String> tags) {
+    BucketConfig wanted = document(Tags.toXml(tags).finish());
+    BucketConfig stored =
+        call.read(S3Action.PUT_BUCKET_TAGGING, reader -> reader.config(call.bucket(), Kind.TAGS));
+    if (stored == null) {
+      set(call, call.writer(S3Action.PUT_BUCKET_TAGGING), Kind.TAGS, wanted);
+    } else if (!stored.equals(wanted)) {
+      throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.exception("The bucket exists with other tags");
+    }
   }
 
   public static void deleteTagging(S3Call call) {

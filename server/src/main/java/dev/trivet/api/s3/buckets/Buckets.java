@@ -4,7 +4,9 @@ import dev.trivet.api.blobs.ObjectWriter;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.s3.auth.Identity;
 import dev.trivet.api.s3.call.BodyChecks;
+import dev.trivet.api.s3.call.CannedAcls;
 import dev.trivet.api.s3.call.S3Call;
+import dev.trivet.api.s3.call.Tags;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlElement;
@@ -21,6 +23,8 @@ import dev.trivet.state.auth.BucketAccess;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** Creating, deleting and listing buckets, and their versioning and object lock. */
 public final class Buckets {
@@ -65,7 +69,8 @@ public final class Buckets {
 
   /**
    * CreateBucket. A cluster has no regions, so any location constraint is met. As in us-east-1,
-   * creating a bucket that the caller can use already succeeds and changes nothing.
+   * creating a bucket that the caller can use already succeeds. Tags are a second command, so a
+   * retry adds them to a bucket that has none.
    */
   public static void create(S3Call call) {
     boolean withLock = call.headers().isTrue("x-amz-bucket-object-lock-enabled");
@@ -78,30 +83,43 @@ public final class Buckets {
           && !call.backend().objects().access(view, requester).mayWrite(existing)) {
         throw S3Error.BUCKET_ALREADY_EXISTS.exception();
       }
+      if (CannedAcls.isPublicRead(call.headers())) {
+        CannedAcls.requirePublic(call, view, Map.of());
+      }
     }
     if (existing != null && withLock && !existing.hasObjectLock()) {
       throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.exception("The bucket exists without object lock");
     }
-    for (XmlElement setting :
-        call.readBody(BodyChecks.of(call.headers()), Buckets::parseSettings)) {
-      if (!setting.name().equals("LocationConstraint") && !setting.children().isEmpty()) {
-        throw S3Error.NOT_IMPLEMENTED.exception(
-            setting.name() + " is not implemented for a new bucket");
-      }
-    }
+    Map<String, String> tags = call.readBody(BodyChecks.of(call.headers()), Buckets::parseTags);
     if (existing == null) {
       NewBucket.Builder bucket =
           NewBucket.newBuilder().setBucket(call.bucket()).setObjectLock(withLock);
       var _ = call.writer(requester).apply(ObjectCommand.newBuilder().setCreateBucket(bucket));
     }
+    if (!tags.isEmpty()) {
+      BucketConfigs.putFirstTags(call, tags);
+    }
     call.setHeader("Location", "/" + call.bucket());
     call.respond(200);
   }
 
-  private static List<XmlElement> parseSettings(byte[] body) {
-    return body.length == 0
-        ? List.of()
-        : XmlElement.parse(body, "CreateBucketConfiguration").children();
+  /** Returns the tags of a new bucket, and rejects settings that are not implemented. */
+  private static Map<String, String> parseTags(byte[] body) {
+    if (body.length == 0) {
+      return Map.of();
+    }
+    XmlElement settings = XmlElement.parse(body, "CreateBucketConfiguration");
+    for (XmlElement setting : settings.children()) {
+      if (!Set.of("LocationConstraint", "Tags").contains(setting.name())
+          && !setting.children().isEmpty()) {
+        throw S3Error.NOT_IMPLEMENTED.exception(
+            setting.name() + " is not implemented for a new bucket");
+      }
+    }
+    XmlElement tags = settings.find("Tags");
+    return tags == null
+        ? Map.of()
+        : Tags.fromElements(tags.allowOnly("Tag").all("Tag"), Tags.MAX_OF_BUCKET);
   }
 
   public static void delete(S3Call call) {

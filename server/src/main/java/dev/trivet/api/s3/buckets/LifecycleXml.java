@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Translates between a {@code LifecycleConfiguration} document and stored rules. */
 final class LifecycleXml {
@@ -22,12 +23,39 @@ final class LifecycleXml {
   private static final int MAX_ID_CHARS = 255;
 
   /**
-   * Stored as the document if the rules came with {@code Prefix} instead of {@code Filter}. Tools
-   * compare what they read with what they wrote, so the rules are returned in the same form.
+   * Starts the stored document if the rules came with {@code Prefix} instead of {@code Filter}.
+   * Tools compare what they read with what they wrote, so the rules are returned in the same form.
    */
   private static final ByteString WITHOUT_FILTERS = ByteString.copyFromUtf8("without-filters");
 
+  /** It has no effect without transitions, but Terraform waits until it reads its value back. */
+  static final String MINIMUM_SIZE_HEADER = "x-amz-transition-default-minimum-object-size";
+
+  private static final String DEFAULT_MINIMUM_SIZE = "all_storage_classes_128K";
+
+  /** The header's only other value. It ends the stored document. */
+  private static final String VARYING_MINIMUM_SIZE = "varies_by_storage_class";
+
   private LifecycleXml() {}
+
+  static BucketConfig withMinimumSize(BucketConfig config, @Nullable String header) {
+    if (header == null || header.isEmpty() || header.equals(DEFAULT_MINIMUM_SIZE)) {
+      return config;
+    }
+    if (!header.equals(VARYING_MINIMUM_SIZE)) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          MINIMUM_SIZE_HEADER + " must be " + DEFAULT_MINIMUM_SIZE + " or " + VARYING_MINIMUM_SIZE);
+    }
+    return config.toBuilder()
+        .setDocument(config.getDocument().concat(ByteString.copyFromUtf8(" " + header)))
+        .build();
+  }
+
+  static String minimumSize(BucketConfig config) {
+    return config.getDocument().toStringUtf8().endsWith(VARYING_MINIMUM_SIZE)
+        ? VARYING_MINIMUM_SIZE
+        : DEFAULT_MINIMUM_SIZE;
+  }
 
   static BucketConfig read(XmlElement root) {
     List<XmlElement> rules = root.allowOnly("Rule").all("Rule");
@@ -177,7 +205,7 @@ final class LifecycleXml {
     XmlWriter xml = XmlWriter.document("LifecycleConfiguration");
     for (LifecycleRule rule : config.getRulesList()) {
       xml.open("Rule").add("ID", rule.getId());
-      writeFilter(xml, rule, config.getDocument().equals(WITHOUT_FILTERS));
+      writeFilter(xml, rule, config.getDocument().startsWith(WITHOUT_FILTERS));
       xml.add("Status", rule.getIsEnabled() ? "Enabled" : "Disabled");
       writeActions(xml, rule);
       xml.close();
