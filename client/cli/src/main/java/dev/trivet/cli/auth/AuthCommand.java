@@ -4,8 +4,12 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.etcd.AuthStatusResponse;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -23,7 +27,10 @@ public final class AuthCommand {
     try (TrivetClient client = connection.connect()) {
       if (!client.access().isEnabled()) {
         grantRoot(client);
+        // Read first: afterwards this client may have no credentials.
+        List<String> warnings = accessKeyWarnings(client);
         client.access().enable();
+        warnings.forEach(output::hint);
       }
       output.done("authentication is on");
       return 0;
@@ -56,6 +63,37 @@ public final class AuthCommand {
           () -> output.line("authentication is " + state));
       return 0;
     }
+  }
+
+  /** Anyone could create an access key for any user while authentication was off. */
+  private static List<String> accessKeyWarnings(TrivetClient client) {
+    List<AccessKey> keys;
+    try {
+      keys = client.access().accessKeys("");
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.UNIMPLEMENTED) {
+        throw e;
+      }
+      // Version 0.1 has no access keys.
+      return List.of();
+    }
+    if (keys.isEmpty()) {
+      return List.of();
+    }
+    Set<String> users = Set.copyOf(client.access().users());
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "warning: these S3 access keys stay valid, and anyone could create one while authentication was off:");
+    for (AccessKey key : keys) {
+      lines.add(
+          "  %s of user %s%s"
+              .formatted(
+                  key.getAccessKeyId(),
+                  key.getUser().replaceAll("\\p{Cc}", " "),
+                  users.contains(key.getUser()) ? "" : " (works once that user is added)"));
+    }
+    lines.add("next: delete each key that you do not know with 'trivet access-key rm ID'");
+    return lines;
   }
 
   private static void grantRoot(TrivetClient client) {
