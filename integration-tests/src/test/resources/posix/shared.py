@@ -3,9 +3,11 @@ import errno
 import fcntl
 import mmap
 import os
+import resource
 import signal
 import struct
 import sys
+import threading
 import time
 import traceback
 
@@ -200,11 +202,239 @@ def open_files():
     eventually(lambda: os.statvfs(A).f_files == files - 2)
 
 
-def handover():
-    def ask(request):
-        print(request, flush=True)
-        sys.stdin.readline()
+def locked_size():
+    put(f"{A}/file", b"0" * 10)
+    reader = os.open(f"{B}/file", os.O_RDONLY)
+    appender = os.open(f"{B}/file", os.O_WRONLY | os.O_APPEND)
+    same(os.pread(reader, 10, 0), b"0" * 10)
+    put(f"{A}/file", b"1" * 100, "ab")
+    fcntl.flock(reader, fcntl.LOCK_EX)
+    output, sink = os.pipe()
+    same(os.read(output, os.sendfile(sink, reader, 0, 1000)), b"0" * 10 + b"1" * 100)
+    fcntl.flock(reader, fcntl.LOCK_UN)
 
+    put(f"{A}/file", b"2" * 100, "ab")
+    fcntl.lockf(appender, fcntl.LOCK_EX)
+    os.write(appender, b"3" * 5)
+    same((os.lseek(appender, 0, os.SEEK_CUR), os.pread(reader, 9, 209)), (215, b"233333"))
+
+
+def locked_content():
+    """The lock is on another file, and neither the size nor the time changes."""
+    put(f"{A}/file", b"0")
+    os.utime(f"{A}/file", (1, 1))
+    lock = os.open(f"{B}/lock", os.O_RDWR | os.O_CREAT)
+    reader = os.open(f"{B}/file", os.O_RDONLY)
+    mapped = mmap.mmap(reader, 1, prot=mmap.PROT_READ)
+    for digit in b"1", b"2", b"3":
+        put(f"{A}/file", digit, "r+b")
+        os.utime(f"{A}/file", (1, 1))
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        same((mapped[:1], os.pread(reader, 1, 0)), (digit, digit))
+        fcntl.flock(lock, fcntl.LOCK_UN)
+    same(sorted(os.listdir(B)), ["file", "lock"])
+
+
+def flock_after_close():
+    put(f"{A}/lock", b"")
+    for mount in A, B:
+        other = os.open(f"{mount}/lock", os.O_RDONLY)
+        for _ in range(25):
+            holder = os.open(f"{A}/lock", os.O_RDONLY)
+            fcntl.flock(holder, fcntl.LOCK_EX)
+            os.close(holder)
+            assert is_free(fcntl.flock, other), f"still locked on {mount}"
+    holder = os.open(f"{A}/lock", os.O_RDONLY)
+    fcntl.flock(holder, fcntl.LOCK_EX)
+    os.close(os.dup(holder))
+    assert not is_free(fcntl.flock, other), "the close of a duplicate ended the lock"
+
+
+def largest_appends():
+    """Each append touches 256 pages of memory, the most that the kernel puts into one request."""
+    page = mmap.PAGESIZE
+
+    def append(mount):
+        memory = memoryview(mmap.mmap(-1, 257 * page))
+        memory[:] = bytes([MOUNTS.index(mount)]) * len(memory)
+        descriptor = os.open(f"{mount}/pieces", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        for _ in range(20):
+            os.writev(descriptor, [memory[page - 50 : page + 50]] * 128)
+        descriptor = os.open(f"{mount}/large", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        for _ in range(3):
+            os.write(descriptor, memory[page - 1 :][: 1020 << 10])
+
+    on_all(append)
+    for name, size, count in ("pieces", 12_800, 20), ("large", 1020 << 10, 3):
+        data = get(f"{A}/{name}")
+        records = [set(data[at : at + size]) for at in range(0, len(data), size)]
+        same(sorted(map(sorted, records)), [[i] for i in range(len(MOUNTS)) for _ in range(count)])
+
+
+def in_threads(tasks):
+    def run(task):
+        try:
+            task()
+        except BaseException:
+            traceback.print_exc()
+            os._exit(1)
+
+    threads = [threading.Thread(target=run, args=(task,)) for task in tasks]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+
+
+def followed_logs():
+    lines = [b"%99d\n" % i for i in range(20)]
+
+    def tasks(path):
+        writer = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        reader = os.open(path, os.O_RDONLY)
+
+        def append():
+            for i, line in enumerate(lines):
+                os.write(writer, line)
+                same(os.pread(reader, 100, 100 * i), line)
+
+        def follow():
+            while os.lseek(reader, 0, os.SEEK_CUR) < 100 * len(lines):
+                if not os.read(reader, 65536):
+                    time.sleep(0.01)
+
+        return append, follow
+
+    in_threads([task for i in range(100) for task in tasks(f"{A}/log-{i}")])
+    same(get(f"{B}/log-99"), b"".join(lines))
+
+
+def own_writes():
+    put(f"{A}/file", bytes(1 << 20))
+    descriptor = os.open(f"{A}/file", os.O_RDWR)
+
+    def change_another_part():
+        other = os.open(f"{B}/file", os.O_WRONLY)
+        for _ in range(60):
+            os.pwrite(other, b"other", 900_000)
+            os.fsync(other)
+            time.sleep(0.05)
+
+    def read():
+        while True:
+            os.pread(descriptor, 8, 0)
+            time.sleep(0.0002)
+
+    changer, reader = spawn(change_another_part), spawn(read)
+    try:
+        count = 0
+        while not (ended := os.waitpid(changer, os.WNOHANG))[0]:
+            count += 1
+            # Every tenth write ends within a page, which the kernel may keep locked.
+            os.pwrite(descriptor, b"%8d" % count * (512 if count % 10 else 600), 0)
+            same(os.pread(descriptor, 8, 0), b"%8d" % count)
+        same(ended[1], 0)
+    finally:
+        os.kill(reader, signal.SIGKILL)
+
+
+def listed_attributes():
+    """A change can overtake the response that first shows a file to the kernel."""
+
+    def list_new_files():
+        while True:
+            for entry in os.scandir(B):
+                entry.stat()
+
+    lister = spawn(list_new_files)
+    try:
+        for i in range(100):
+            put(f"{A}/{i}", b"")
+            os.chmod(f"{A}/{i}", 0o600)
+            same(os.stat(f"{B}/{i}").st_mode & 0o777, 0o600)
+    finally:
+        os.kill(lister, signal.SIGKILL)
+
+
+def ask(request):
+    print(request, flush=True)
+    sys.stdin.readline()
+
+
+def many_dirty_files():
+    """More files than the cluster lets a mount change without an acknowledgement."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (8192, 8192))
+    files = [os.open(f"{A}/{i}", os.O_WRONLY | os.O_CREAT) for i in range(5000)]
+    ask("mount")
+    left = threading.Event()
+
+    def write():
+        while not left.is_set():
+            for descriptor in files:
+                os.pwrite(descriptor, b"data", 0)
+
+    def leave():
+        eventually(lambda: os.fstat(files[-1]).st_size)
+        ask("unmount")
+        left.set()
+
+    in_threads([write, leave])
+    os.fsync(files[-1])
+    ask("mount")
+    same({get(f"{B}/{i}") for i in range(0, 5000, 100)}, {b"data"})
+    ask("unmount")
+
+
+def killed_while_dropping():
+    victim = int(sys.argv[4])
+    put(f"{A}/file", bytes(4 << 20))
+
+    def append():
+        descriptor = os.open(f"{A}/file", os.O_WRONLY | os.O_APPEND)
+        while True:
+            os.write(descriptor, b"line\n")
+            time.sleep(0.01)
+
+    def read():
+        descriptor = os.open(f"{B}/file", os.O_RDONLY)
+        try:
+            while True:
+                for at in range(0, 4 << 20, 1 << 17):
+                    os.pread(descriptor, 1 << 17, at)
+        except OSError:
+            pass
+
+    def family():
+        """The state of the mount's threads and of the processes that name its directory."""
+        states = []
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            try:
+                if int(pid) == victim or f"{B}/".encode() in get(f"/proc/{pid}/cmdline"):
+                    states += [get(f"/proc/{pid}/task/{each}/stat") for each in os.listdir(f"/proc/{pid}/task")]
+            except OSError:
+                pass
+        return [state.rpartition(b")")[2].split()[0] for state in states]
+
+    def is_stopped_in_a_drop():
+        os.kill(victim, signal.SIGSTOP)
+        time.sleep(0.05)
+        if b"D" in family():
+            return True
+        os.kill(victim, signal.SIGCONT)
+        time.sleep(0.05)
+        return False
+
+    appender, reader = spawn(append), spawn(read)
+    try:
+        eventually(is_stopped_in_a_drop)
+        os.kill(victim, signal.SIGKILL)
+        eventually(lambda: not family())
+        join([reader])
+    finally:
+        os.kill(appender, signal.SIGKILL)
+
+
+def handover():
     held = os.open(f"{A}/held", os.O_RDWR | os.O_CREAT)
     log = os.open(f"{A}/log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
     gone = os.open(f"{A}/gone", os.O_RDWR | os.O_CREAT)

@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.VolumeResponse;
+import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.VolumeChange;
@@ -19,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -156,6 +160,32 @@ final class SharedModelIT {
       writer.write(writer.open("log"), 0, new byte[] {7});
 
       await().atMost(InProcessMounts.EVENTUALLY).until(() -> reader.read(read).length == 1);
+    }
+  }
+
+  /** The kernel sends no FLUSH after the write-back of a mapped file. */
+  @Test
+  void renamingOrSyncingADirectoryCommitsClosedFiles() {
+    String volume = node.newSharedVolume(0);
+    try (SharingMount mount = new SharingMount(node, volume);
+        SharingMount _ = new SharingMount(node, volume)) {
+      await().until(() -> !mount.shared.isAlone());
+      long directory =
+          mount.call(files -> files.make(SharingMount.node("old", FileTypes.DIRECTORY))).getInode();
+      Rename.Builder rename =
+          Rename.newBuilder().setOldParent(SharingMount.ROOT).setOldName(TestMount.name("old"));
+      rename.setNewParent(SharingMount.ROOT).setNewName(TestMount.name("new"));
+      List<Consumer<FileSystem>> calls =
+          List.of(files -> files.syncDirectory(directory), files -> files.rename(rename.build()));
+
+      for (Consumer<FileSystem> call : calls) {
+        long file = mount.create("file", false);
+        mount.write(file, 0, new byte[1]);
+        mount.run(files -> files.close(file));
+        mount.run(call);
+
+        assertThat(mount.shared.uncommittedBytes()).isZero();
+      }
     }
   }
 

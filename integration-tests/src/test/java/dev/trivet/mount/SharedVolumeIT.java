@@ -19,12 +19,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,7 +75,19 @@ final class SharedVolumeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"close_to_open", "names", "appends", "counters", "locks", "open_files"})
+  @ValueSource(
+      strings = {
+        "close_to_open",
+        "names",
+        "appends",
+        "counters",
+        "locks",
+        "open_files",
+        "locked_size",
+        "locked_content",
+        "flock_after_close",
+        "largest_appends"
+      })
   void aGuaranteeHoldsAcrossThreeMounts(String name) throws Exception {
     finish(python("shared.py", name, mount("a"), mount("b"), mount("c")));
   }
@@ -88,9 +102,47 @@ final class SharedVolumeIT {
     finish(python("cases.py", name + "_again", other));
   }
 
+  @Tag("system")
+  @ParameterizedTest
+  @ValueSource(strings = {"followed_logs", "own_writes", "listed_attributes"})
+  void aRaceWithTheKernelNeitherHangsNorShowsOutdatedData(String name) throws Exception {
+    finish(python("shared.py", name, mount("a"), mount("b")));
+  }
+
+  @Tag("system")
+  @Test
+  void aMountThatIsKilledWhileItDropsPagesEndsAndItsReaderGetsAnError() throws Exception {
+    Path doomed = place("killed");
+    Path log = directory.resolve("dropping.log");
+    Path survivor = mount("a");
+    try (MountProcess process =
+        MountProcess.start(mainCommand(), node.endpoints(), volume, doomed, log)) {
+      process.awaitMounted();
+      try {
+        Path pid = Path.of("" + process.pid());
+        finish(python("shared.py", "killed_while_dropping", survivor, doomed, pid));
+        // The survivor's last close waits for the killed mount.
+        node.expireUntil(() -> node.client().volumes().get(volume).getHoldersCount() == 1);
+      } finally {
+        // Aborts the connection, which frees whatever hangs.
+        var _ = new ProcessBuilder("umount", "-c", "-f", doomed.toString()).start().waitFor();
+      }
+    }
+  }
+
+  @Tag("system")
+  @Test
+  void aMountWithThousandsOfDirtyFilesGoesOnWhenTheOtherLeaves() throws Exception {
+    runWhileAnotherMountComesAndGoes("many_dirty_files");
+  }
+
   @Test
   void openFilesAndLocksSurviveWhenOtherMountsComeAndGo() throws Exception {
-    Process program = python("shared.py", "handover", mount("a"), place("b"));
+    runWhileAnotherMountComesAndGoes("handover");
+  }
+
+  private void runWhileAnotherMountComesAndGoes(String name) throws Exception {
+    Process program = python("shared.py", name, mount("a"), place("b"));
     BufferedReader requests = program.inputReader();
 
     try (Writer replies = program.outputWriter()) {
@@ -184,8 +236,12 @@ final class SharedVolumeIT {
     return new ProcessBuilder(line).redirectErrorStream(true).start();
   }
 
+  /** A program that hangs is freed when its mounts are closed. */
   private static String finish(Process process) throws Exception {
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    FutureTask<byte[]> reading = new FutureTask<>(process.getInputStream()::readAllBytes);
+    Thread.ofPlatform().daemon().start(reading);
+    assertThat(process.waitFor(3, TimeUnit.MINUTES)).as("the program has ended").isTrue();
+    String output = new String(reading.get(1, TimeUnit.MINUTES), UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
     return output;
   }

@@ -140,7 +140,7 @@ final class DirectoryRequests {
         Answers.noEntry(reply, 0);
       } else {
         int seconds = files.entrySeconds(directory, listed.name(), current);
-        Answers.entry(reply, FileTypes.stat(current), seconds, FileSystem.CACHE_SECONDS);
+        Answers.entry(reply, FileTypes.stat(current), seconds, files.entryAttributeSeconds());
       }
     }
     Answers.name(reply, listed.inode(), listed.mode(), listed.name().toByteArray(), position + 1);

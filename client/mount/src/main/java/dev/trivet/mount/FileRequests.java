@@ -4,6 +4,7 @@ import dev.trivet.errors.Errno;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.FuseConnection;
+import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
@@ -44,6 +45,38 @@ final class FileRequests {
   /** Makes every open drop the file's cached pages. */
   void distrustPages() {
     distrustsPages = true;
+  }
+
+  /** Called before any request is handled. Needs an {@link #end} after the response. */
+  void begin(Request request) {
+    if (sharing != null) {
+      sharing.pages().begin(request);
+    }
+  }
+
+  void end(Request request) {
+    if (sharing != null) {
+      sharing.pages().end(request);
+    }
+  }
+
+  /** Returns true if the request only serves to drop pages, and has its reply. */
+  boolean answerForPages(FileSystem files, Request request) {
+    return sharing != null && sharing.pages().answer(files, request);
+  }
+
+  /** Sends the reply of any request that has succeeded. That of a write may follow later. */
+  void send(Request request) {
+    if (sharing != null && request.opcode() == Opcode.WRITE && !request.isPageWriteBack()) {
+      boolean isCached = (request.body().getLong(0) & UNCACHED) == 0;
+      // The kernel drops the pages that an ordinary O_DIRECT write covers.
+      boolean isDirect = isCached && new OpenFlags(request.body().getInt(32)).isDirect();
+      // The reply is a fuse_write_out, whose padding is zero.
+      if (!isDirect && sharing.pages().deferWrite(request, isCached, (int) request.replyLong(0))) {
+        return;
+      }
+    }
+    request.send();
   }
 
   /** {@code fuse_open_in}. */
@@ -95,11 +128,7 @@ final class FileRequests {
     // The kernel's offset for an append is the size that it saw last.
     boolean isAppend = sharing != null && flags.appends() && !request.isPageWriteBack();
     int accepted = accept(files, request, isAppend);
-    if (sharing != null && isUncached) {
-      // Kernels before 6.6 keep the pages of other handles.
-      long end = files.attributes(inode).getSizeBytes();
-      sharing.pages().dropNow(inode, Math.clamp(end - accepted, 0, offset));
-    } else if (sharing != null && isAppend) {
+    if (sharing != null && isAppend && !isUncached) {
       sharing.pages().changed(inode, () -> true);
     }
     if (flags.isSynchronous() && (flags.isDirect() || isUncached)) {
@@ -143,6 +172,7 @@ final class FileRequests {
     } finally {
       if (sharing != null) {
         sharing.locks().closed(request.node(), request.body().getLong(16));
+        sharing.locks().closing(request.node(), request.body().getLong(0));
       }
     }
     request.reply();

@@ -66,7 +66,7 @@ final class LockRequests {
       mount.locks().unlock(inode, wanted.owner(), wanted.range());
       return;
     }
-    if (mount.isAlone() && mount.pages().isCurrent() && mount.locks().tryLock(inode, wanted)) {
+    if (mount.isAlone() && mount.pages().isCurrent(inode) && mount.locks().tryLock(inode, wanted)) {
       return;
     }
     LockRequest.Builder waiter = LockRequest.newBuilder().setUnique(request.unique());
@@ -130,11 +130,11 @@ final class LockRequests {
             ? mount
                 .locks()
                 .lock(inode, wanted, () -> isInterrupted.getAsBoolean() || session.isOver())
-            : mount.locks().tryLock(inode, wanted);
+            : mount.locks().tryLockAfterCloses(inode, wanted);
     if (!isTaken) {
       return session.isOver() ? Errno.EIO : waits ? Errno.EINTR : Errno.EAGAIN;
     }
-    mount.pages().awaitCurrent();
+    mount.pages().awaitCurrent(inode);
     return session.awaitCertain(isInterrupted) ? 0 : Errno.EIO;
   }
 

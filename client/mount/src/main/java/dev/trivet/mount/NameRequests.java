@@ -161,7 +161,7 @@ final class NameRequests {
         reply,
         FileTypes.stat(found),
         files.entrySeconds(request.node(), name, found),
-        FileSystem.CACHE_SECONDS);
+        files.entryAttributeSeconds());
     return reply;
   }
 

@@ -69,9 +69,11 @@ final class VolumeFileSystem implements RequestHandler {
   public void handle(Request request) {
     FileSystem files = source.enter();
     observer.begin(request);
+    bytes.begin(request);
     try {
       respond(files, request);
     } finally {
+      bytes.end(request);
       observer.end(request);
       source.leave();
     }
@@ -105,7 +107,7 @@ final class VolumeFileSystem implements RequestHandler {
     } else if (errno != 0) {
       request.sendError(errno);
     } else {
-      request.send();
+      bytes.send(request);
     }
     if (errno == 0 && (isUncertain || request.isAbandoned())) {
       undoOpening(files, request);
@@ -132,6 +134,9 @@ final class VolumeFileSystem implements RequestHandler {
   private boolean answer(FileSystem files, Request request) {
     if (session.isOver() && !Opcode.isClose(request.opcode())) {
       return false;
+    }
+    if (bytes.answerForPages(files, request)) {
+      return true;
     }
     switch (request.opcode()) {
       case Opcode.LOOKUP -> names.lookup(files, request);

@@ -53,7 +53,7 @@ public final class FuseConnection implements AutoCloseable {
     this.anchor = anchor;
     this.queue = queue;
     this.handler = handler;
-    this.channel = new KernelChannel(queue.number(), running);
+    this.channel = new KernelChannel(directory, queue.number(), running);
     this.readers = new RequestReaders(directory, queue.number(), handler, running);
     this.watcher = Thread.ofPlatform().name("fuse-watcher").daemon().unstarted(running::watch);
   }
@@ -222,7 +222,6 @@ public final class FuseConnection implements AutoCloseable {
 
   /** Stops serving and closes this process's descriptors, without unmounting. */
   public void leave() {
-    // First, because a notification that is being sent may wait for a request to be read.
     channel.close();
     try {
       readers.stop();

@@ -6,8 +6,11 @@ public interface KernelCache {
   void dropAttributes(long inode);
 
   /**
-   * Also drops the file's pages from an offset on. Waits for the requests that hold them, so it
-   * must be called on a platform thread that none of those waits for.
+   * Also drops the file's pages from an offset on.
+   *
+   * @deprecated It waits uninterruptibly for the requests that hold them, so a process that is
+   *     killed meanwhile never ends.
    */
+  @Deprecated
   void dropPages(long inode, long offset);
 }

@@ -4,6 +4,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
@@ -14,6 +15,7 @@ public final class KernelChannel implements KernelCache {
   private static final int HEADER_BYTES = 16;
   private static final int FUSE_NOTIFY_INVAL_INODE = 2;
 
+  private final Path directory;
   private final int descriptor;
   private final RunningRequests running;
 
@@ -22,21 +24,42 @@ public final class KernelChannel implements KernelCache {
 
   private boolean isClosed;
 
-  KernelChannel(int descriptor, RunningRequests running) {
+  KernelChannel(Path directory, int descriptor, RunningRequests running) {
+    this.directory = directory;
     this.descriptor = descriptor;
     this.running = running;
   }
 
-  @Override
-  public void dropAttributes(long inode) {
-    dropPages(inode, -1);
+  /** Where the volume was mounted. */
+  public Path directory() {
+    return directory;
   }
 
   @Override
+  public void dropAttributes(long inode) {
+    invalidate(inode, -1);
+  }
+
+  /**
+   * @deprecated See {@link KernelCache#dropPages}.
+   */
+  @Deprecated
+  @Override
   public void dropPages(long inode, long offset) {
+    invalidate(inode, offset);
+  }
+
+  private void invalidate(long inode, long offset) {
     // fuse_notify_inval_inode_out. A length of 0 reaches to the end of the file.
     ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder());
     send(FUSE_NOTIFY_INVAL_INODE, 0, body.putLong(inode).putLong(offset).putLong(0).flip());
+  }
+
+  /** Sends the deferred response to a write. */
+  public void respondWritten(long unique, int bytes) {
+    ByteBuffer body = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
+    Answers.written(body, bytes);
+    send(0, unique, body.flip());
   }
 
   /**

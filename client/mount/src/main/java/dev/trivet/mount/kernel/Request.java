@@ -104,7 +104,7 @@ public final class Request {
   }
 
   /** The calling thread; 0 if it is outside this process's PID namespace. */
-  int pid() {
+  public int pid() {
     return inBytes.getInt(32);
   }
 

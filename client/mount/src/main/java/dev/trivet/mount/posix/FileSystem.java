@@ -42,6 +42,11 @@ public interface FileSystem {
    */
   int entrySeconds(long parent, ByteString name, @Nullable Attributes found);
 
+  /** How long the kernel may cache the attributes that come with a name. */
+  default int entryAttributeSeconds() {
+    return CACHE_SECONDS;
+  }
+
   /** Creates a file of any type. An unnamed one is open, and needs a {@link #close}. */
   Attributes make(MakeNode node);
 

@@ -43,15 +43,25 @@ final class Acknowledger {
   /** Sends what is due, or waits briefly for something to be. */
   void step() throws InterruptedException {
     long applied = follower.applied();
+    // Nobody waits for the acknowledgement of the mount's own changes, which only trims the feed.
+    if (!sendDue(applied)) {
+      follower.awaitForeign(applied, acknowledged < applied ? LEASE_CHECK : IDLE);
+    }
+  }
+
+  /** As {@link #step}, on the same thread, without the wait. */
+  void sendDue() {
+    var _ = sendDue(follower.applied());
+  }
+
+  /** Returns whether it has released files, so that more may be due. */
+  private boolean sendDue(long applied) {
     long position = leases.acknowledgeable(applied);
     List<Long> released = files.takeReleasable(applied, false);
     if (position > acknowledged || !released.isEmpty()) {
       send(position, released);
     }
-    // Nobody waits for the acknowledgement of the mount's own changes, which only trims the feed.
-    if (released.isEmpty()) {
-      follower.awaitForeign(applied, position < applied ? LEASE_CHECK : IDLE);
-    }
+    return !released.isEmpty();
   }
 
   /** Releases every unlinked file that is not open. No request may be running. */

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.journal.FileRange;
+import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.journal.Payload;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
@@ -13,7 +14,12 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +35,7 @@ final class FileData {
   static final Duration WRITE_BACK_DELAY = Duration.ofMillis(200);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+  private static final int PARALLEL_FLUSHES = 64;
 
   private final SharedSession session;
   private final FileTable files;
@@ -183,31 +190,45 @@ final class FileData {
    * @throws TrivetException the first failure, after everything else was committed
    */
   void flushAll() {
-    TrivetException first = null;
-    for (SharedFile file : files.all()) {
-      try {
-        if (!file.isClean()) {
-          flush(file);
-        }
-      } catch (TrivetException e) {
-        first = first == null ? e : first;
-      }
-    }
-    if (first != null) {
-      throw first;
-    }
+    forEachDirty(this::flush);
   }
 
   /** Commits the writes that have waited long enough. Those of a closed file get no second try. */
   void flushDue() {
-    for (SharedFile file : files.all()) {
-      if (!file.isClean() && System.nanoTime() - file.dueNanos >= 0) {
-        try {
-          flush(file);
-        } catch (TrivetException e) {
-          failed(file, e);
-        }
-      }
+    forEachDirty(
+        file -> {
+          try {
+            if (System.nanoTime() - file.dueNanos >= 0) {
+              flush(file);
+            }
+          } catch (TrivetException e) {
+            failed(file, e);
+          }
+        });
+  }
+
+  /** Works on several files at once, so that their commits share commands. */
+  private void forEachDirty(Consumer<SharedFile> action) {
+    Queue<SharedFile> dirty = new ConcurrentLinkedQueue<>();
+    files.all().stream().filter(file -> !file.isClean()).forEach(dirty::add);
+    Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
+    Runnable worker =
+        () -> {
+          for (SharedFile file = dirty.poll(); file != null; file = dirty.poll()) {
+            try {
+              action.accept(file);
+            } catch (RuntimeException e) {
+              failures.add(e);
+            }
+          }
+        };
+    List<CompletableFuture<Void>> workers =
+        Stream.generate(() -> CompletableFuture.runAsync(worker, Thread::startVirtualThread))
+            .limit(Math.min(dirty.size(), PARALLEL_FLUSHES))
+            .toList();
+    workers.forEach(Futures::join);
+    if (!failures.isEmpty()) {
+      throw failures.remove();
     }
   }
 

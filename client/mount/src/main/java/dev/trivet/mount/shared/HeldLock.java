@@ -13,6 +13,9 @@ import java.util.List;
  * @param pid for F_GETLK; 0 if the holder is on another mount
  */
 public record HeldLock(long owner, long handle, int pid, LockRange range) {
+  /** An flock covers the whole file, so its start is free to mark it, also for other mounts. */
+  private static final long CLOSING_START = 1;
+
   public static HeldLock of(SavedLock saved) {
     return new HeldLock(saved.getOwner(), saved.getHandle(), saved.getPid(), saved.getRange());
   }
@@ -25,6 +28,15 @@ public record HeldLock(long owner, long handle, int pid, LockRange range) {
         .setPid(pid)
         .setRange(range)
         .build();
+  }
+
+  /** Whether this is an flock of which a descriptor, possibly the last, has just been closed. */
+  boolean isClosing() {
+    return range.getIsFlock() && range.getStart() == CLOSING_START;
+  }
+
+  HeldLock withClosing(boolean isClosing) {
+    return range.getIsFlock() ? between(isClosing ? CLOSING_START : 0, range.getEnd()) : this;
   }
 
   boolean conflictsWith(HeldLock other) {

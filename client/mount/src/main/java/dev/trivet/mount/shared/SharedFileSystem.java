@@ -40,6 +40,7 @@ final class SharedFileSystem implements FileSystem {
   private static final int MAX_NAME_BYTES = 255;
   private static final int OWNER_READS = 0400;
   private static final int OWNER_WRITES = 0200;
+  private static final int RENAME_EXCHANGE = 2;
 
   /** The parts that outlive a change of mode. */
   record Parts(
@@ -97,6 +98,15 @@ final class SharedFileSystem implements FileSystem {
   @Override
   public int entrySeconds(long parent, ByteString name, @Nullable Attributes found) {
     return found != null && leases.grant(parent, name, found, committer.now()) ? CACHE_SECONDS : 0;
+  }
+
+  /**
+   * The kernel ignores a notification for an inode that it does not know yet, so a change that
+   * overtakes the response would go unnoticed.
+   */
+  @Override
+  public int entryAttributeSeconds() {
+    return 0;
   }
 
   @Override
@@ -193,10 +203,15 @@ final class SharedFileSystem implements FileSystem {
     var _ = committer.publish(Operation.newBuilder().setRemoveDirectory(removal));
   }
 
-  /** The file is written back first, so that its new name never refers to partial content. */
+  /** What moves is written back first, so that a new name never refers to partial content. */
   @Override
   public void rename(Rename rename) {
     Attributes moved = metadata.lookup(rename.getOldParent(), rename.getOldName());
+    boolean isExchange = (rename.getFlags() & RENAME_EXCHANGE) != 0;
+    if (isExchange
+        || (moved != null && (moved.getMode() & FileTypes.TYPE_BITS) == FileTypes.DIRECTORY)) {
+      data.flushAll();
+    }
     publishAfterWrites(
         moved == null ? 0 : moved.getInode(), Operation.newBuilder().setRename(rename));
   }
@@ -222,11 +237,10 @@ final class SharedFileSystem implements FileSystem {
     return visible(metadata.peek(directory, listed));
   }
 
+  /** Covers all files: the kernel reports a file's last close only after it has returned. */
   @Override
   public void syncDirectory(long directory) {
-    if (directory == FileTypes.ROOT) {
-      syncAll();
-    }
+    syncAll();
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,14 @@ public final class SharedLocks {
   /** After releasing a lock that another mount waits for, this one lets it go first. */
   private static final Duration YIELD = Duration.ofMillis(10);
 
+  /** After a close, an flock counts as closing for this long, unless it is released. */
+  private static final Duration CLOSING = Duration.ofMillis(500);
+
+  /** A holder that keeps closing duplicates must not block a caller that does not want to wait. */
+  private static final Duration CLOSING_WAIT_LIMIT = Duration.ofSeconds(3);
+
+  private static final Duration CLOSING_CHECK = Duration.ofMillis(20);
+
   /** The mount's mode, which does not change while an action runs. */
   interface Mode {
     <T extends @Nullable Object> T hold(Supplier<T> action);
@@ -70,6 +79,9 @@ public final class SharedLocks {
 
   /** By inode; the lists are never changed. */
   private final Map<Long, List<HeldLock>> held = new ConcurrentHashMap<>();
+
+  /** When the flocks of a file stop being closing, by inode. */
+  private final Map<Long, Long> closingUntil = new ConcurrentHashMap<>();
 
   private final Semaphore fileSlots = new Semaphore(MAX_FILES);
 
@@ -100,6 +112,28 @@ public final class SharedLocks {
    */
   public boolean tryLock(long inode, HeldLock wanted) {
     return attempt(inode, wanted, false);
+  }
+
+  /**
+   * As {@link #tryLock}, but first waits for the fate of an flock whose holder has just closed a
+   * descriptor. The kernel reports the last close only after it has returned.
+   */
+  public boolean tryLockAfterCloses(long inode, HeldLock wanted) throws InterruptedException {
+    long end = System.nanoTime() + CLOSING_WAIT_LIMIT.toNanos();
+    while (!tryLock(inode, wanted)) {
+      if (!wanted.range().getIsFlock() || System.nanoTime() - end > 0) {
+        return false;
+      }
+      HeldLock holder = test(inode, wanted);
+      while (holder != null && holder.isClosing() && System.nanoTime() - end < 0) {
+        Thread.sleep(CLOSING_CHECK);
+        holder = test(inode, wanted);
+      }
+      if (holder != null) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Waits for a lock. Returns false if the wait was cancelled. Deadlocks are not detected. */
@@ -163,6 +197,41 @@ public final class SharedLocks {
     remove(inode, lock -> lock.owner() == owner && !lock.range().getIsFlock());
   }
 
+  /** A descriptor of a handle is being closed. If it is the last, {@link #released} follows. */
+  public void closing(long inode, long handle) {
+    if (locks(inode).stream()
+        .anyMatch(lock -> lock.handle() == handle && lock.range().getIsFlock())) {
+      var _ =
+          change(
+              inode,
+              () -> {
+                boolean isMarked =
+                    rewrite(inode, lock -> lock.handle() == handle ? lock.withClosing(true) : lock);
+                closingUntil.put(inode, System.nanoTime() + CLOSING.toNanos());
+                return isMarked;
+              });
+    }
+  }
+
+  /** Unmarks the flocks whose closed descriptor was not the last one. */
+  void expireCloses() {
+    closingUntil.forEach(
+        (inode, until) -> {
+          if (System.nanoTime() - until >= 0) {
+            var _ =
+                change(
+                    inode,
+                    () ->
+                        closingUntil.remove(inode, until)
+                            && rewrite(inode, lock -> lock.withClosing(false)));
+          }
+        });
+  }
+
+  private boolean rewrite(long inode, UnaryOperator<HeldLock> rule) {
+    return replace(inode, locks(inode).stream().map(rule).toList(), false);
+  }
+
   /** The last descriptor of a handle was closed. */
   public void released(long inode, long handle) {
     remove(inode, lock -> lock.handle() == handle);
@@ -197,6 +266,7 @@ public final class SharedLocks {
                 Collectors.groupingBy(
                     SavedLock::getInode, Collectors.mapping(HeldLock::of, Collectors.toList()))));
     fileSlots.acquireUninterruptibly(held.size());
+    held.keySet().forEach(inode -> closingUntil.put(inode, System.nanoTime() + CLOSING.toNanos()));
   }
 
   /** Stores all locks on the cluster, before a mount that was alone shares the volume. */

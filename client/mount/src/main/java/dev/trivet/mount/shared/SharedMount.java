@@ -4,7 +4,9 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.kernel.KernelCache;
+import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.proto.resume.SavedLock;
@@ -12,7 +14,9 @@ import dev.trivet.proto.sharing.MountUpdate;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,6 +36,7 @@ public final class SharedMount implements FileSystemSource {
   private static final Duration SWITCH_WAIT = Duration.ofMillis(500);
 
   private static final Duration SWITCH_RETRY = Duration.ofMillis(500);
+  private static final Duration ACKNOWLEDGE_INTERVAL = Duration.ofMillis(5);
 
   /**
    * The limits and the clock of a mount.
@@ -57,8 +62,9 @@ public final class SharedMount implements FileSystemSource {
   private final SharedSession session;
   private final SharedCache cache;
   private final EntryLeases leases;
-  private final KernelPages pages = new KernelPages();
   private final FileTable files = new FileTable();
+  private final KernelPages pages =
+      new KernelPages(inode -> isAlone() || files.find(inode) != null);
   private final ChangeFollower follower;
   private final Acknowledger acknowledger;
   private final Committer committer;
@@ -129,9 +135,13 @@ public final class SharedMount implements FileSystemSource {
     startThreads();
   }
 
-  /** Lets this mount drop the kernel's pages. Those of an inherited open file may be outdated. */
+  /**
+   * Lets this mount drop the kernel's pages. Those of an inherited open file may be outdated.
+   *
+   * @param kernel the {@link KernelChannel} of the mount
+   */
   public void connect(KernelCache kernel) {
-    pages.connect(kernel);
+    pages.connect((KernelChannel) kernel);
     files.all().forEach(file -> pages.changed(file.inode, () -> true));
   }
 
@@ -157,6 +167,7 @@ public final class SharedMount implements FileSystemSource {
     start("volume-changes", () -> follower.follow(locks::wake));
     start("volume-acknowledger", this::acknowledgeAndSwitch);
     start("volume-shared-write-back", this::writeBack);
+    start("volume-locks", this::expireCloses);
   }
 
   private void start(String name, Task task) {
@@ -275,6 +286,13 @@ public final class SharedMount implements FileSystemSource {
     }
   }
 
+  private void expireCloses() throws InterruptedException {
+    while (!session.isOver()) {
+      Thread.sleep(FileData.WRITE_BACK_DELAY);
+      locks.expireCloses();
+    }
+  }
+
   private void acknowledgeAndSwitch() throws InterruptedException {
     while (!session.isOver()) {
       acknowledger.step();
@@ -312,8 +330,19 @@ public final class SharedMount implements FileSystemSource {
     }
   }
 
+  /** The cluster stops a mount that does not acknowledge changes, even if they are its own. */
+  private void commitWhileAcknowledging() {
+    CompletableFuture<Void> commit =
+        CompletableFuture.runAsync(shared::syncAll, Thread::startVirtualThread);
+    while (!commit.isDone()) {
+      acknowledger.sendDue();
+      LockSupport.parkNanos(ACKNOWLEDGE_INTERVAL.toNanos());
+    }
+    Futures.join(commit);
+  }
+
   private void becomeAlone() {
-    shared.syncAll();
+    commitWhileAcknowledging();
     long applied = follower.applied();
     acknowledger.releaseAll(applied);
     if (leases.acknowledgeable(applied) < applied) {
