@@ -41,6 +41,7 @@ import dev.trivet.api.etcd.WatchService;
 import dev.trivet.api.etcd.coordination.ElectionService;
 import dev.trivet.api.etcd.coordination.KeyCalls;
 import dev.trivet.api.etcd.coordination.LockService;
+import dev.trivet.api.frames.FrameRouter;
 import dev.trivet.api.gateway.JsonGateway;
 import dev.trivet.api.health.HealthPages;
 import dev.trivet.api.monitor.Monitoring;
@@ -244,6 +245,7 @@ public final class ClientApi implements AutoCloseable {
         new ObjectStore(
             unsigned, floors.store(), floors.extents(), space, floors.clock(), floors.access());
     AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
+    FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
     List<BindableService> services =
         List.of(
             keys,
@@ -311,10 +313,11 @@ public final class ClientApi implements AutoCloseable {
     monitoring.start();
     return new ClientApi(
         new Served(
-            services,
-            monitoring.around("grpc", interceptors),
-            handlers,
-            JsonGateway.conversations(services, monitoring.around("json", interceptors))),
+                services,
+                monitoring.around("grpc", interceptors),
+                handlers,
+                JsonGateway.conversations(services, monitoring.around("json", interceptors)))
+            .withFrames(frames),
         console,
         watches,
         authentication,

@@ -9,6 +9,7 @@ import dev.trivet.api.edge.RequestLimits;
 import dev.trivet.api.etcd.Schemes;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
+import dev.trivet.api.port.Served;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.ExtentStorage;
@@ -157,6 +158,10 @@ public final class ApiNode implements AutoCloseable {
     port.start();
     channel =
         NettyChannelBuilder.forTarget("dns:///" + self.clientAddress()).usePlaintext().build();
+  }
+
+  public Served served() {
+    return api.served();
   }
 
   public boolean isLeader() {

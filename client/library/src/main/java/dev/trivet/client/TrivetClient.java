@@ -1,5 +1,6 @@
 package dev.trivet.client;
 
+import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.routing.Endpoint;
 import dev.trivet.client.internal.routing.EndpointResolverProvider;
@@ -63,6 +64,7 @@ public final class TrivetClient implements AutoCloseable {
   private final ManagedChannel connection;
   private final ScheduledThreadPoolExecutor timer;
   private final ClientContext clientContext;
+  private final FrameClient frames;
   private final Keys keys;
   private final Leases leases;
   private final Blobs blobs;
@@ -73,7 +75,11 @@ public final class TrivetClient implements AutoCloseable {
   private final ReplicatedSettings settings;
 
   private TrivetClient(
-      ManagedChannel connection, List<String> endpoints, Duration deadline, Login login) {
+      ManagedChannel connection,
+      List<String> endpoints,
+      Duration deadline,
+      Login login,
+      @Nullable SslContext tls) {
     this.connection = connection;
     this.timer =
         new ScheduledThreadPoolExecutor(
@@ -96,15 +102,14 @@ public final class TrivetClient implements AutoCloseable {
     Attempts attempts = new Attempts(open, deadline);
     Tokens tokens =
         new Tokens(login, request -> attempts.startRead(AuthGrpc.getAuthenticateMethod(), request));
+    NearestNode nearest = new NearestNode(connection, endpoints, hint);
+    this.frames = new FrameClient(nearest, tls, tokens);
     // The rules come first, so that a call's deadline includes fetching its token.
     Channel channel =
-        ClientInterceptors.intercept(
-            connection,
-            new TokenRules(tokens),
-            rules,
-            new NearestNode(connection, endpoints, hint));
+        ClientInterceptors.intercept(connection, new TokenRules(tokens), rules, nearest);
     this.clientContext =
-        new ClientContext(channel, timer, numbers, deduplicationSupport, hint, tokens);
+        new ClientContext(
+            frames.attachTo(channel), timer, numbers, deduplicationSupport, hint, tokens);
     this.keys = new Keys(clientContext, deadline);
     this.leases = new Leases(clientContext, deadline);
     this.blobs = new Blobs(clientContext, deadline);
@@ -210,8 +215,7 @@ public final class TrivetClient implements AutoCloseable {
       return chosen;
     }
 
-    private void encrypt(NettyChannelBuilder channel) {
-      SslContext tls = tls();
+    private static void encrypt(NettyChannelBuilder channel, @Nullable SslContext tls) {
       if (tls == null) {
         channel.usePlaintext();
       } else {
@@ -254,12 +258,14 @@ public final class TrivetClient implements AutoCloseable {
               .keepAliveTimeout(KEEPALIVE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
               .keepAliveWithoutCalls(true)
               .maxInboundMessageSize(LARGEST_REPLY_BYTES);
-      encrypt(channel);
+      SslContext tls = tls();
+      encrypt(channel, tls);
       return new TrivetClient(
           TcpKeepalive.noticed(channel).build(),
           parsed.stream().map(Endpoint::toString).toList(),
           deadline,
-          login);
+          login,
+          tls);
     }
   }
 
@@ -379,6 +385,7 @@ public final class TrivetClient implements AutoCloseable {
   @Override
   public void close() {
     leases.close();
+    frames.close();
     connection.shutdownNow();
     // Pending tasks still run shortly, find the connections closed, and end.
     timer.shutdown();

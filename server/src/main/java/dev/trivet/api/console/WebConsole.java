@@ -152,7 +152,12 @@ public final class WebConsole {
     handlers.put("/ui", assets);
     handlers.put(ROOT, assets);
     return new Served(
-        served.services(), served.interceptors(), handlers, streaming, served.origins());
+        served.services(),
+        served.interceptors(),
+        handlers,
+        streaming,
+        served.origins(),
+        served.frames());
   }
 
   private static GatewayMethod find(Map<String, GatewayMethod> methods, String name) {

@@ -1,6 +1,7 @@
 package dev.trivet.api.port;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.trivet.api.port.frames.FrameConnections;
 import dev.trivet.api.port.grpc.Bundle;
 import dev.trivet.api.port.grpc.PortCredentials;
 import dev.trivet.api.port.grpc.ProtocolDetector;
@@ -37,7 +38,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves gRPC and HTTP/1.1 on one address, both over TLS if certificates are configured.
+ * Serves gRPC, HTTP/1.1 and framed connections on one address, all over TLS if certificates are
+ * configured.
  *
  * <p>It is started once and closed once, and {@code start} and {@code close} are confined to one
  * thread. Each gRPC call and each HTTP request runs on its own virtual thread, except for {@link
@@ -82,7 +84,8 @@ public final class ClientPort implements AutoCloseable {
   private final InboundLimits limits;
   private @Nullable Running running;
 
-  private record Running(Server server, HttpConnections connections, ExecutorService calls) {}
+  private record Running(
+      Server server, HttpConnections connections, FrameConnections frames, ExecutorService calls) {}
 
   /**
    * @param address with port 0, a free port is chosen
@@ -184,14 +187,15 @@ public final class ClientPort implements AutoCloseable {
             served.origins(),
             calls,
             answers.allBytes());
-    Server server = build(connections, calls);
+    FrameConnections frames = new FrameConnections(served.frames(), calls);
+    Server server = build(connections, frames, calls);
     try {
       server.start();
     } catch (IOException e) {
-      stop(new Running(server, connections, calls));
+      stop(new Running(server, connections, frames, calls));
       throw e;
     }
-    running = new Running(server, connections, calls);
+    running = new Running(server, connections, frames, calls);
   }
 
   /** The port that is bound. */
@@ -213,12 +217,13 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  private Server build(HttpConnections connections, ExecutorService calls) {
+  private Server build(
+      HttpConnections connections, FrameConnections frames, ExecutorService calls) {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 address,
                 PortCredentials.of(
-                    new ProtocolDetector(connections, limits, singleRequestPaths()),
+                    new ProtocolDetector(connections, frames, limits, singleRequestPaths()),
                     certificates,
                     calls))
             .channelType(EpollServerSocketChannel.class)
@@ -281,6 +286,7 @@ public final class ClientPort implements AutoCloseable {
   private static void stop(Running now) {
     boolean isInterrupted = false;
     now.server().shutdown();
+    now.frames().close();
     try {
       if (!now.server().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
         now.server().shutdownNow();

@@ -1,5 +1,6 @@
 package dev.trivet.api.port;
 
+import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.api.port.http.CrossOrigin;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.port.http.StreamingHttpHandler;
@@ -8,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services and handlers of a port.
@@ -16,18 +18,30 @@ import java.util.Map;
  * @param handlers by path; a path that ends in a slash is a prefix, and the longest match wins
  * @param conversations streaming handlers by path, which take precedence over the handlers
  * @param origins the origins of web pages that may read HTTP responses
+ * @param frames null if framed connections are not served
  */
 public record Served(
     List<BindableService> services,
     List<ServerInterceptor> interceptors,
     Map<String, HttpHandler> handlers,
     Map<String, StreamingHttpHandler> conversations,
-    CrossOrigin origins) {
+    CrossOrigin origins,
+    @Nullable FrameService frames) {
   public Served {
     services = List.copyOf(services);
     interceptors = List.copyOf(interceptors);
     handlers = Map.copyOf(handlers);
     conversations = Map.copyOf(conversations);
+  }
+
+  /** Without framed connections. */
+  public Served(
+      List<BindableService> services,
+      List<ServerInterceptor> interceptors,
+      Map<String, HttpHandler> handlers,
+      Map<String, StreamingHttpHandler> conversations,
+      CrossOrigin origins) {
+    this(services, interceptors, handlers, conversations, origins, null);
   }
 
   /** For pages of any origin. */
@@ -43,11 +57,16 @@ public record Served(
   public Served with(BindableService service) {
     List<BindableService> all = new ArrayList<>(services);
     all.add(service);
-    return new Served(all, interceptors, handlers, conversations, origins);
+    return new Served(all, interceptors, handlers, conversations, origins, frames);
   }
 
   /** A copy that allows web pages of these origins. */
   public Served to(CrossOrigin pages) {
-    return new Served(services, interceptors, handlers, conversations, pages);
+    return new Served(services, interceptors, handlers, conversations, pages, frames);
+  }
+
+  /** A copy that serves framed connections. */
+  public Served withFrames(FrameService service) {
+    return new Served(services, interceptors, handlers, conversations, origins, service);
   }
 }

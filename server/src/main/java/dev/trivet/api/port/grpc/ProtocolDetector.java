@@ -1,7 +1,9 @@
 package dev.trivet.api.port.grpc;
 
+import dev.trivet.api.port.frames.FrameConnections;
 import dev.trivet.api.port.http.HttpConnections;
 import dev.trivet.api.port.limits.InboundLimits;
+import dev.trivet.frames.Frames;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
@@ -23,23 +25,37 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects a connection's protocol from its first bytes: the HTTP/2 preface (RFC 9113, 3.4) means
- * gRPC, and anything else HTTP/1.1. Uses grpc-netty's internal protocol negotiation API.
+ * gRPC, {@link Frames#PREFACE} a framed connection, and anything else HTTP/1.1. Uses grpc-netty's
+ * internal protocol negotiation API.
  */
 public final class ProtocolDetector implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final ByteBuf PREFACE =
       Unpooled.unreleasableBuffer(
           Unpooled.copiedBuffer("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", StandardCharsets.US_ASCII)
               .asReadOnly());
+  private static final ByteBuf FRAMES_PREFACE =
+      Unpooled.unreleasableBuffer(
+          Unpooled.copiedBuffer(Frames.PREFACE, StandardCharsets.US_ASCII).asReadOnly());
   private static final long DEADLINE_SECONDS = 10;
 
   private final InternalProtocolNegotiator.ProtocolNegotiator grpc =
       InternalProtocolNegotiators.serverPlaintext();
   private final HttpConnections connections;
   private final InboundLimits limits;
+  private final FrameConnections frames;
   private final Set<AsciiString> singleRequestPaths;
 
   public ProtocolDetector(
       HttpConnections connections, InboundLimits limits, Set<AsciiString> singleRequestPaths) {
+    this(connections, new FrameConnections(null, Runnable::run), limits, singleRequestPaths);
+  }
+
+  public ProtocolDetector(
+      HttpConnections connections,
+      FrameConnections frames,
+      InboundLimits limits,
+      Set<AsciiString> singleRequestPaths) {
+    this.frames = frames;
     this.limits = limits;
     this.singleRequestPaths = singleRequestPaths;
     this.connections = connections;
@@ -53,7 +69,7 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
     GrpcInboundBytes.install(http2, limits, singleRequestPaths);
-    return new Decider(() -> grpc.newHandler(http2), connections, limits);
+    return new Decider(() -> grpc.newHandler(http2), connections, frames, limits);
   }
 
   @Override
@@ -68,13 +84,19 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
   /** First in the pipeline until it has decided; owned by the connection's event loop. */
   private static final class Decider extends ByteToMessageDecoder {
     private final GrpcStart grpc;
+    private final FrameConnections frames;
     private final HttpConnections connections;
     private final InboundLimits limits;
     // gRPC's signal that the connection is ready for negotiation; it must reach gRPC's handler.
     private ProtocolNegotiationEvent ready = InternalProtocolNegotiationEvent.getDefault();
     private @Nullable ScheduledFuture<?> deadline;
 
-    Decider(GrpcStart grpc, HttpConnections connections, InboundLimits limits) {
+    Decider(
+        GrpcStart grpc,
+        HttpConnections connections,
+        FrameConnections frames,
+        InboundLimits limits) {
+      this.frames = frames;
       this.limits = limits;
       this.grpc = grpc;
       this.connections = connections;
@@ -111,13 +133,17 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      int length = Math.min(in.readableBytes(), PREFACE.readableBytes());
-      boolean isPrefaceSoFar =
-          ByteBufUtil.equals(in, in.readerIndex(), PREFACE, PREFACE.readerIndex(), length);
-      if (isPrefaceSoFar && length < PREFACE.readableBytes()) {
+      boolean isGrpc = matchesSoFar(in, PREFACE);
+      boolean isFramed = matchesSoFar(in, FRAMES_PREFACE);
+      if ((isGrpc && in.readableBytes() < PREFACE.readableBytes())
+          || (isFramed && in.readableBytes() < FRAMES_PREFACE.readableBytes())) {
         return;
       }
-      if (isPrefaceSoFar) {
+      if (isFramed) {
+        in.skipBytes(FRAMES_PREFACE.readableBytes());
+        frames.accept(
+            context, CertificateName.noted(InternalProtocolNegotiationEvent.getAttributes(ready)));
+      } else if (isGrpc) {
         context.pipeline().addAfter(context.name(), null, grpc.handler());
         context.pipeline().addAfter(context.name(), null, new CoalescedWrites());
         context.channel().config().setAllocator(new SmallBuffers(context.alloc()));
@@ -130,6 +156,11 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
       }
       // Hands what was read on to the next handler.
       context.pipeline().remove(this);
+    }
+
+    private static boolean matchesSoFar(ByteBuf in, ByteBuf preface) {
+      int length = Math.min(in.readableBytes(), preface.readableBytes());
+      return ByteBufUtil.equals(in, in.readerIndex(), preface, preface.readerIndex(), length);
     }
   }
 }

@@ -36,7 +36,7 @@ public record Endpoint(String host, int port) {
   }
 
   /** All addresses of the host. Blocks while the name is looked up. */
-  List<SocketAddress> resolve() throws UnknownHostException {
+  public List<SocketAddress> resolve() throws UnknownHostException {
     List<SocketAddress> addresses = new ArrayList<>();
     for (InetAddress address : InetAddress.getAllByName(host)) {
       addresses.add(new InetSocketAddress(address, port));

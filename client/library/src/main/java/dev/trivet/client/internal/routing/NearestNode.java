@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Routes calls that any node can serve to the node with the shortest round trip, which is usually
@@ -92,6 +93,14 @@ public final class NearestNode implements ClientInterceptor {
     this.connection = connection;
     this.endpoints = List.copyOf(endpoints);
     this.hint = hint;
+  }
+
+  /** The leader's address if it is known, and then the other configured endpoints. */
+  public List<String> knownEndpoints() {
+    return Stream.concat(Stream.of(hint.address()), endpoints.stream())
+        .filter(endpoint -> !endpoint.isEmpty())
+        .distinct()
+        .toList();
   }
 
   /** Whether a call with these options was routed past the leader. */

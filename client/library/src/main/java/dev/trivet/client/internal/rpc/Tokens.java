@@ -96,6 +96,16 @@ public final class Tokens {
     }
   }
 
+  /** The text of the current token; empty if none is needed. */
+  public CompletableFuture<String> text() {
+    return areWanted() ? take().thenApply(Token::text) : CompletableFuture.completedFuture("");
+  }
+
+  /** Drops the rejected token with this text, unless it was already replaced. */
+  public void dropText(String text) {
+    drop(new Token(text));
+  }
+
   /** Whether a call was rejected because of its token, so that a new token may help. */
   public boolean areRefusedBy(ErrorCode code) {
     return switch (code) {

@@ -1,0 +1,272 @@
+package dev.trivet.client.internal.frames;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.frames.FrameReader;
+import dev.trivet.frames.FrameWriter;
+import dev.trivet.frames.Frames;
+import dev.trivet.frames.TlsTransport;
+import dev.trivet.frames.Transport;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to one node, which responds to requests in order. Used by one thread at a time; any
+ * thread may close it.
+ *
+ * <p>Methods throw {@link TrivetException}. If the connection {@link #isOpen is still open}
+ * afterwards, one request was rejected. Otherwise the outcome of all pending requests is unknown.
+ */
+public final class FrameConnection implements AutoCloseable {
+  private static final int INPUT_BYTES = 20 << 10;
+  private static final int OUTPUT_BYTES = 36 << 10;
+
+  private final FrameClient client;
+  private final String endpoint;
+  private final SocketChannel socket;
+  private final Transport transport;
+  private final FrameReader reader;
+  private final FrameWriter writer;
+  private final SendBacklog backlog;
+  private final List<FrameConnection> alone = List.of(this);
+  private final AtomicBoolean isOpen = new AtomicBoolean(true);
+  private final FrameWaiter waiter;
+  private String token = "";
+  private String memberName = "";
+  private String incarnation = "";
+  private int pending;
+  private boolean isFlushed = true;
+  private boolean hasInput;
+
+  private record Plain(SocketChannel socket) implements Transport {
+    @Override
+    public int read(ByteBuffer target) throws IOException {
+      return socket.read(target);
+    }
+
+    @Override
+    public int write(ByteBuffer source) throws IOException {
+      return socket.write(source);
+    }
+  }
+
+  FrameConnection(
+      FrameClient client,
+      String endpoint,
+      SocketChannel socket,
+      @Nullable SSLEngine tls,
+      SendBacklog backlog) {
+    this.client = client;
+    this.endpoint = endpoint;
+    this.socket = socket;
+    this.backlog = backlog;
+    Transport plain = new Plain(socket);
+    this.transport = tls == null ? plain : new TlsTransport(plain, tls, ByteBuffer::allocateDirect);
+    this.reader = new FrameReader(transport, ByteBuffer.allocateDirect(INPUT_BYTES));
+    this.writer = new FrameWriter(transport, ByteBuffer.allocateDirect(OUTPUT_BYTES));
+    this.waiter = new FrameWaiter();
+  }
+
+  /** Sends the preface, and returns whether the peer is a node that serves frames. */
+  boolean greet(long deadlineNanos) {
+    ByteBuffer preface = US_ASCII.encode(Frames.PREFACE);
+    ByteBuffer greeting = ByteBuffer.allocate(Frames.GREETING.length());
+    try {
+      while (greeting.hasRemaining()) {
+        int count = preface.hasRemaining() ? transport.write(preface) : transport.read(greeting);
+        if (count < 0) {
+          throw new EOFException("the connection was closed");
+        }
+        isFlushed = transport.flush();
+        if (count == 0) {
+          await(deadlineNanos);
+        }
+      }
+    } catch (IOException e) {
+      throw broken(e);
+    }
+    return greeting.flip().equals(US_ASCII.encode(Frames.GREETING));
+  }
+
+  void authenticate(String credential, long deadlineNanos) {
+    token = credential;
+    send(Frames.HELLO, UTF_8.encode(token));
+    String identity = UTF_8.decode(receive(deadlineNanos, ByteBuffer::allocate)).toString();
+    int at = identity.lastIndexOf('@');
+    memberName = identity.substring(0, Math.max(0, at));
+    incarnation = identity.substring(at + 1);
+  }
+
+  public String endpoint() {
+    return endpoint;
+  }
+
+  public String memberName() {
+    return memberName;
+  }
+
+  public String incarnation() {
+    return incarnation;
+  }
+
+  public boolean isOpen() {
+    return isOpen.get();
+  }
+
+  /** The number of requests whose responses have not been returned yet. */
+  public int pending() {
+    return pending;
+  }
+
+  /**
+   * Sends a request without blocking. What the socket does not take is copied and queued, so the
+   * parts, whose positions do not change, may be reused at once.
+   *
+   * @throws TrivetException REQUEST_TOO_LARGE; UNREACHABLE; TOO_MANY_REQUESTS if the queue is full,
+   *     which closes the connection
+   */
+  public void send(int type, ByteBuffer... parts) {
+    requireOpen();
+    writer.add(type, parts);
+    pending++;
+    flush();
+    writer.copyUnsent();
+  }
+
+  /**
+   * Sends queued bytes, and returns the next response if it has arrived. Never blocks. The response
+   * is valid until the next one is requested.
+   */
+  public @Nullable ByteBuffer poll() {
+    return poll(ByteBuffer::allocate);
+  }
+
+  private @Nullable ByteBuffer poll(IntFunction<ByteBuffer> buffers) {
+    requireOpen();
+    if (!isFlushed) {
+      flush();
+    }
+    ByteBuffer payload;
+    try {
+      payload = reader.next(buffers);
+    } catch (IOException | TrivetException e) {
+      throw broken(e);
+    }
+    hasInput = payload != null && (reader.hasInput() || transport.hasInput());
+    if (payload == null) {
+      return null;
+    }
+    pending--;
+    if (reader.type() == Frames.OK) {
+      return payload;
+    }
+    TrivetException error = Frames.decodeError(payload);
+    if (client.dropIfRejected(token, error)) {
+      close();
+    }
+    throw error;
+  }
+
+  /**
+   * Sends a request and waits for its response. No other request may be pending.
+   *
+   * @throws TrivetException also DEADLINE_EXCEEDED, which closes the connection
+   */
+  public ByteBuffer call(int type, Duration timeout, ByteBuffer... parts) {
+    requireOpen();
+    if (pending != 0) {
+      throw new IllegalStateException(pending + " requests are pending");
+    }
+    send(type, parts);
+    return receive(System.nanoTime() + timeout.toNanos(), ByteBuffer::allocate);
+  }
+
+  /**
+   * Waits for the next response.
+   *
+   * @param buffers supplies the memory for a large response, given its size
+   * @throws TrivetException also DEADLINE_EXCEEDED, which closes the connection
+   */
+  public ByteBuffer receive(long deadlineNanos, IntFunction<ByteBuffer> buffers) {
+    ByteBuffer response;
+    do {
+      await(deadlineNanos);
+      response = poll(buffers);
+    } while (response == null);
+    return response;
+  }
+
+  private void await(long deadlineNanos) {
+    requireOpen();
+    try {
+      long left = deadlineNanos - System.nanoTime();
+      if (left <= 0) {
+        throw ErrorCode.DEADLINE_EXCEEDED.exception(endpoint + " did not respond in time");
+      }
+      waiter.await(alone, left);
+    } catch (TrivetException e) {
+      close();
+      throw e;
+    }
+  }
+
+  /** Prepares a wait, and returns true if input is already buffered. */
+  boolean register(Selector selector) throws ClosedChannelException {
+    socket.register(selector, SelectionKey.OP_READ | (isFlushed ? 0 : SelectionKey.OP_WRITE), this);
+    return hasInput;
+  }
+
+  private void flush() {
+    try {
+      isFlushed = writer.flush();
+    } catch (IOException e) {
+      throw broken(e);
+    }
+    if (!backlog.resize(isFlushed ? 0 : writer.queuedBytes())) {
+      close();
+      throw ErrorCode.TOO_MANY_REQUESTS.exception("too many bytes are queued for " + endpoint);
+    }
+  }
+
+  private void requireOpen() {
+    if (!isOpen()) {
+      throw ErrorCode.UNREACHABLE.exception("the connection to " + endpoint + " is closed");
+    }
+  }
+
+  private TrivetException broken(Exception cause) {
+    close();
+    return ErrorCode.UNREACHABLE.exception(
+        "the connection to " + endpoint + " failed: " + cause.getMessage(), cause);
+  }
+
+  @Override
+  public void close() {
+    if (!isOpen.getAndSet(false)) {
+      return;
+    }
+    backlog.close();
+    client.closed(this);
+    try (waiter;
+        socket) {
+      // Another waiter keeps the descriptor open until its next wait.
+      socket.shutdownOutput();
+    } catch (IOException ignored) {
+      // The node has already ended the connection.
+    }
+  }
+}
