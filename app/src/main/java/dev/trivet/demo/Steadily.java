@@ -18,13 +18,7 @@ final class Steadily {
         idempotent.run();
         return;
       } catch (TrivetException e) {
-        boolean mayPass =
-            switch (e.code()) {
-              case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED, UNREACHABLE, NO_LEADER, NOT_LEADER -> true;
-              case TOO_MANY_REQUESTS, NO_QUORUM_FOR_DATA -> true;
-              default -> false;
-            };
-        if (!mayPass || System.nanoTime() > end) {
+        if (!e.code().isTransient() || System.nanoTime() > end) {
           throw e;
         }
         Thread.sleep(PAUSE_MILLIS);

@@ -99,8 +99,8 @@ final class Writers {
         acknowledged.put(number, keys.put(key(number), value(number)).getHeader().getRevision());
         answered();
       } catch (TrivetException e) {
-        switch (e.code()) {
-          case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> unknown.add(number);
+        switch (e.code().effect()) {
+          case UNKNOWN -> unknown.add(number);
           default -> refused.add(number);
         }
       }

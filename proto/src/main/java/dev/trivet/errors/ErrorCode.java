@@ -19,6 +19,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "specify a key"),
   KEY_NOT_FOUND(
       Status.Code.INVALID_ARGUMENT,
@@ -27,6 +28,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check the key's spelling"),
   VALUE_PROVIDED(
       Status.Code.INVALID_ARGUMENT,
@@ -35,6 +37,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "omit the value, or do not set ignore_value"),
   LEASE_PROVIDED(
       Status.Code.INVALID_ARGUMENT,
@@ -43,6 +46,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "omit the lease, or do not set ignore_lease"),
   KEY_TOO_LONG(
       Status.Code.INVALID_ARGUMENT,
@@ -51,6 +55,7 @@ public enum ErrorCode {
       400,
       Errno.ENAMETOOLONG,
       2,
+      Effect.REJECTED,
       "use a shorter key, or raise --max-key-bytes on all nodes"),
   TOO_MANY_OPERATIONS(
       Status.Code.INVALID_ARGUMENT,
@@ -59,6 +64,7 @@ public enum ErrorCode {
       400,
       Errno.E2BIG,
       2,
+      Effect.REJECTED,
       "split the transaction; the default limit is 128 operations (--max-txn-ops)"),
   DUPLICATE_KEY(
       Status.Code.INVALID_ARGUMENT,
@@ -67,6 +73,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "write each key at most once in a transaction"),
   INVALID_SORT_OPTION(
       Status.Code.INVALID_ARGUMENT,
@@ -75,6 +82,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "use a sort order and target that the API defines"),
   COMPACTED(
       Status.Code.OUT_OF_RANGE,
@@ -83,6 +91,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       3,
+      Effect.REJECTED,
       "read at a newer revision"),
   FUTURE_REVISION(
       Status.Code.OUT_OF_RANGE,
@@ -91,6 +100,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       3,
+      Effect.REJECTED,
       "read at a revision that exists"),
   LEASE_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -99,6 +109,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "grant a new lease"),
   LEASE_EXISTS(
       Status.Code.FAILED_PRECONDITION,
@@ -107,6 +118,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       3,
+      Effect.REJECTED,
       "choose another lease ID, or 0 to have one assigned"),
   LEASE_TTL_TOO_LARGE(
       Status.Code.OUT_OF_RANGE,
@@ -115,6 +127,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "request a TTL of at most 9,000,000,000 seconds"),
   LOCK_SESSION_EXPIRED(
       Status.Code.UNKNOWN,
@@ -123,6 +136,7 @@ public enum ErrorCode {
       409,
       Errno.ESTALE,
       1,
+      Effect.FAILED,
       "the lease expired while waiting for the lock; grant a new one and retry"),
   ELECTION_NO_LEADER(
       Status.Code.UNKNOWN,
@@ -131,6 +145,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "wait for a leader, or campaign"),
   ELECTION_NOT_LEADER(
       Status.Code.UNKNOWN,
@@ -139,6 +154,7 @@ public enum ErrorCode {
       412,
       Errno.ESTALE,
       3,
+      Effect.REJECTED,
       "leadership was lost; campaign again"),
   LEADER_KEY_MISSING(
       Status.Code.UNKNOWN,
@@ -147,6 +163,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "pass the leader key from the campaign response"),
   RESTORING(
       Status.Code.UNAVAILABLE,
@@ -155,6 +172,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.BLOCKED,
       "wait for the restore to finish, or run it again if it was interrupted"),
   RESTORE_REFUSED(
       Status.Code.FAILED_PRECONDITION,
@@ -163,6 +181,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       6,
+      Effect.FAILED,
       "start nodes with empty data directories and restore into them"),
   RESTORE_CANCELLED(
       Status.Code.ABORTED,
@@ -171,6 +190,7 @@ public enum ErrorCode {
       409,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "run the restore again"),
   BACKUP_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -179,6 +199,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check --repo, and list its backups with 'trivet backup ls'"),
   REPOSITORY_DAMAGED(
       Status.Code.DATA_LOSS,
@@ -187,6 +208,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       7,
+      Effect.FAILED,
       "run 'trivet backup verify' to see which backups are intact"),
   REPOSITORY_KEY(
       Status.Code.PERMISSION_DENIED,
@@ -195,6 +217,7 @@ public enum ErrorCode {
       403,
       Errno.EACCES,
       6,
+      Effect.FAILED,
       "give the --repo-key-file that the repository was created with"),
   REPOSITORY_LOCKED(
       Status.Code.ABORTED,
@@ -203,6 +226,7 @@ public enum ErrorCode {
       409,
       Errno.EIO,
       4,
+      Effect.BLOCKED,
       "try again; the lock of a killed command expires within five minutes"),
   REPOSITORY_UNUSABLE(
       Status.Code.FAILED_PRECONDITION,
@@ -211,6 +235,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "check --repo, its permissions and free space, and the S3 endpoint and access key"),
   DOCKER_FAILED(
       Status.Code.FAILED_PRECONDITION,
@@ -219,6 +244,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "fix the cause and run the command again; it continues where it stopped"),
   REQUEST_TOO_LARGE(
       Status.Code.INVALID_ARGUMENT,
@@ -227,6 +253,7 @@ public enum ErrorCode {
       413,
       Errno.EFBIG,
       2,
+      Effect.REJECTED,
       "make the request smaller; store large values as blobs"),
   RESPONSE_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -235,6 +262,7 @@ public enum ErrorCode {
       413,
       Errno.EFBIG,
       2,
+      Effect.REJECTED,
       "request less at a time: set a limit and continue after the last key"),
   MEMBER_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -243,6 +271,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "see 'trivet cluster status'"),
   LEARNER_NOT_READY(
       Status.Code.FAILED_PRECONDITION,
@@ -251,6 +280,7 @@ public enum ErrorCode {
       409,
       Errno.EBUSY,
       1,
+      Effect.FAILED,
       "wait until the learner has caught up, then promote again"),
   UNHEALTHY_CLUSTER(
       Status.Code.UNAVAILABLE,
@@ -259,6 +289,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.BLOCKED,
       "start the members that are down, or remove one of them first"),
   COPIES_MISSING(
       Status.Code.FAILED_PRECONDITION,
@@ -267,6 +298,7 @@ public enum ErrorCode {
       409,
       Errno.EBUSY,
       1,
+      Effect.FAILED,
       "start the members that are down and wait until 'trivet cluster status' shows no missing"
           + " extents; --force accepts the loss"),
   UPGRADE_NOT_FINALIZED(
@@ -276,6 +308,7 @@ public enum ErrorCode {
       501,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "upgrade every node, then run 'trivet cluster finalize-upgrade'"),
   MEMBER_TOO_OLD(
       Status.Code.FAILED_PRECONDITION,
@@ -284,6 +317,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "upgrade that node, then retry"),
   TOO_FEW_STARTED(
       Status.Code.FAILED_PRECONDITION,
@@ -292,6 +326,7 @@ public enum ErrorCode {
       409,
       Errno.EBUSY,
       4,
+      Effect.BLOCKED,
       "add another member first"),
   INVALID_DOWNGRADE_TARGET(
       Status.Code.INVALID_ARGUMENT,
@@ -300,6 +335,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "downgrades are not supported"),
   WRONG_VERSION_FORMAT(
       Status.Code.INVALID_ARGUMENT,
@@ -308,6 +344,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "write the version like 3.4.0"),
   NO_DOWNGRADE(
       Status.Code.FAILED_PRECONDITION,
@@ -316,6 +353,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "there is nothing to cancel"),
   PEER_URL_EXISTS(
       Status.Code.FAILED_PRECONDITION,
@@ -324,6 +362,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       1,
+      Effect.FAILED,
       "use an address that no member has"),
   BAD_MEMBER_URLS(
       Status.Code.INVALID_ARGUMENT,
@@ -332,6 +371,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "write URLs as http://HOST:PORT"),
   MEMBER_NOT_LEARNER(
       Status.Code.FAILED_PRECONDITION,
@@ -340,6 +380,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "the member is already a voter"),
   TOO_MANY_LEARNERS(
       Status.Code.FAILED_PRECONDITION,
@@ -348,6 +389,7 @@ public enum ErrorCode {
       409,
       Errno.EBUSY,
       1,
+      Effect.FAILED,
       "promote or remove the learner first"),
   CORRUPT(
       Status.Code.DATA_LOSS,
@@ -356,6 +398,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       7,
+      Effect.FAILED,
       "a corruption alarm is active; replace that member, then disarm the alarm"),
   NO_NEWCOMER(
       Status.Code.FAILED_PRECONDITION,
@@ -364,6 +407,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "start the node with an empty data directory, then add it"),
   BAD_LEADER_TRANSFEREE(
       Status.Code.FAILED_PRECONDITION,
@@ -372,6 +416,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "choose a voter that is in sync"),
 
   // Users and roles: texts are etcd's.
@@ -382,6 +427,7 @@ public enum ErrorCode {
       409,
       Errno.ENOENT,
       1,
+      Effect.FAILED,
       "add the root user first"),
   ROOT_ROLE_NOT_GRANTED(
       Status.Code.FAILED_PRECONDITION,
@@ -390,6 +436,7 @@ public enum ErrorCode {
       409,
       Errno.EPERM,
       1,
+      Effect.FAILED,
       "grant the root role to the root user first"),
   USER_EXISTS(
       Status.Code.FAILED_PRECONDITION,
@@ -398,6 +445,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       3,
+      Effect.REJECTED,
       "use it, or choose another name"),
   USER_EMPTY(
       Status.Code.INVALID_ARGUMENT,
@@ -406,6 +454,7 @@ public enum ErrorCode {
       401,
       Errno.EACCES,
       6,
+      Effect.UNAUTHENTICATED,
       "authenticate with a user name and password, or a token"),
   USER_NOT_FOUND(
       Status.Code.FAILED_PRECONDITION,
@@ -414,6 +463,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check the user's name"),
   ACCESS_KEY_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -422,6 +472,7 @@ public enum ErrorCode {
       403,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "'trivet access-key ls' lists the keys"),
   ROLE_EXISTS(
       Status.Code.FAILED_PRECONDITION,
@@ -430,6 +481,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       3,
+      Effect.REJECTED,
       "use it, or choose another name"),
   ROLE_NOT_FOUND(
       Status.Code.FAILED_PRECONDITION,
@@ -438,6 +490,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check the role's name"),
   ROLE_EMPTY(
       Status.Code.INVALID_ARGUMENT,
@@ -446,6 +499,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "specify a role name"),
   AUTH_FAILED(
       Status.Code.INVALID_ARGUMENT,
@@ -454,6 +508,7 @@ public enum ErrorCode {
       401,
       Errno.EACCES,
       6,
+      Effect.FAILED,
       "check the user's name and password"),
   PERMISSION_NOT_GIVEN(
       Status.Code.INVALID_ARGUMENT,
@@ -462,6 +517,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "specify the keys, and read or write access"),
   PERMISSION_DENIED(
       Status.Code.PERMISSION_DENIED,
@@ -470,6 +526,7 @@ public enum ErrorCode {
       403,
       Errno.EACCES,
       6,
+      Effect.FAILED,
       "ask a user with the root role to grant you this permission"),
   ROLE_NOT_GRANTED(
       Status.Code.FAILED_PRECONDITION,
@@ -478,6 +535,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "list the user's roles with 'trivet user get'"),
   PERMISSION_NOT_GRANTED(
       Status.Code.FAILED_PRECONDITION,
@@ -486,6 +544,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "list the role's permissions with 'trivet role get'"),
   AUTH_NOT_ENABLED(
       Status.Code.FAILED_PRECONDITION,
@@ -494,6 +553,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "omit the user name and password"),
   INVALID_AUTH_TOKEN(
       Status.Code.UNAUTHENTICATED,
@@ -502,6 +562,7 @@ public enum ErrorCode {
       401,
       Errno.EACCES,
       6,
+      Effect.UNAUTHENTICATED,
       "authenticate again"),
   INVALID_AUTH_MANAGEMENT(
       Status.Code.INVALID_ARGUMENT,
@@ -510,6 +571,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "the root user and role cannot be removed while authentication is enabled; a"
           + " range end must sort after its key"),
   AUTH_REVISION_OLD(
@@ -519,6 +581,7 @@ public enum ErrorCode {
       401,
       Errno.EAGAIN,
       6,
+      Effect.UNAUTHENTICATED,
       "the request was not applied; authenticate again"),
   AUTH_VERIFY_ONLY(
       Status.Code.UNKNOWN,
@@ -527,6 +590,7 @@ public enum ErrorCode {
       501,
       Errno.ENOSYS,
       2,
+      Effect.REJECTED,
       "use a node that has the private key (--auth-token jwt,priv-key=FILE)"),
 
   // Availability: what the client may assume is part of the meaning.
@@ -537,6 +601,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "send the request type that the method's definition specifies"),
   NO_LEADER(
       Status.Code.UNAVAILABLE,
@@ -545,6 +610,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.NOT_APPLIED,
       "the request was not applied; retry"),
   NOT_LEADER(
       Status.Code.FAILED_PRECONDITION,
@@ -553,6 +619,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.NOT_APPLIED,
       "the request was not applied; retry at the leader named in the response"),
   OUTCOME_UNKNOWN(
       Status.Code.UNAVAILABLE,
@@ -561,6 +628,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       5,
+      Effect.UNKNOWN,
       "the request may have been applied; read the current state before retrying"),
   TOO_MANY_REQUESTS(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -569,6 +637,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.NOT_APPLIED,
       "the request was not applied; retry with backoff"),
   STOPPING(
       Status.Code.UNAVAILABLE,
@@ -577,6 +646,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.NOT_APPLIED,
       "the request was not applied; retry at another node"),
   DEADLINE_EXCEEDED(
       Status.Code.DEADLINE_EXCEEDED,
@@ -585,6 +655,7 @@ public enum ErrorCode {
       504,
       Errno.ETIMEDOUT,
       5,
+      Effect.UNKNOWN,
       "the request may have been applied; read the current state before retrying"),
   REQUEST_FORGOTTEN(
       Status.Code.FAILED_PRECONDITION,
@@ -593,6 +664,7 @@ public enum ErrorCode {
       409,
       Errno.EIO,
       5,
+      Effect.FAILED,
       "an earlier attempt may have been applied; read the current state before retrying"),
   ANSWER_FORGOTTEN(
       Status.Code.FAILED_PRECONDITION,
@@ -601,6 +673,7 @@ public enum ErrorCode {
       409,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "do not retry; read the result instead"),
   LOCK_LOST(
       Status.Code.ABORTED,
@@ -609,6 +682,7 @@ public enum ErrorCode {
       409,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "work done under the lock may have overlapped with the next holder; check it, then retry"),
   UNREACHABLE(
       Status.Code.UNAVAILABLE,
@@ -617,6 +691,7 @@ public enum ErrorCode {
       503,
       Errno.EHOSTUNREACH,
       4,
+      Effect.NOT_APPLIED,
       "check the endpoints, and that a majority of nodes is running"),
   NOT_A_MEMBER(
       Status.Code.FAILED_PRECONDITION,
@@ -625,6 +700,7 @@ public enum ErrorCode {
       403,
       Errno.EACCES,
       6,
+      Effect.FAILED,
       "add it with 'trivet cluster add NAME'"),
   WRONG_CLUSTER(
       Status.Code.FAILED_PRECONDITION,
@@ -633,6 +709,7 @@ public enum ErrorCode {
       403,
       Errno.EACCES,
       6,
+      Effect.FAILED,
       "check the peer addresses of both nodes"),
 
   // Blobs.
@@ -643,6 +720,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "correct the argument named in the message"),
   INVALID_BUCKET_NAME(
       Status.Code.INVALID_ARGUMENT,
@@ -651,6 +729,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "use 3 to 63 characters from a-z, 0-9, '.' and '-', starting and ending with a letter or digit"),
   BUCKET_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -659,6 +738,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "create the bucket first"),
   BUCKET_EXISTS(
       Status.Code.ALREADY_EXISTS,
@@ -667,6 +747,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       1,
+      Effect.REJECTED,
       "use it, or choose another name"),
   BUCKET_NOT_EMPTY(
       Status.Code.FAILED_PRECONDITION,
@@ -675,6 +756,7 @@ public enum ErrorCode {
       409,
       Errno.ENOTEMPTY,
       1,
+      Effect.REJECTED,
       "delete its objects first"),
   OBJECT_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -683,6 +765,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check the object's name"),
   PRECONDITION_FAILED(
       Status.Code.FAILED_PRECONDITION,
@@ -691,6 +774,7 @@ public enum ErrorCode {
       412,
       Errno.EBUSY,
       3,
+      Effect.REJECTED,
       "read the object again, then retry"),
   INVALID_RANGE(
       Status.Code.OUT_OF_RANGE,
@@ -699,6 +783,7 @@ public enum ErrorCode {
       416,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "request a range within the object's size"),
   BAD_DIGEST(
       Status.Code.INVALID_ARGUMENT,
@@ -707,6 +792,7 @@ public enum ErrorCode {
       400,
       Errno.EBADMSG,
       1,
+      Effect.FAILED,
       "upload it again"),
   VERSION_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -715,6 +801,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "list the object's versions"),
   VERSION_IS_DELETE_MARKER(
       Status.Code.FAILED_PRECONDITION,
@@ -723,6 +810,7 @@ public enum ErrorCode {
       405,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "name another version"),
   UPLOAD_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -731,6 +819,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "it may have been completed or aborted: start a new upload"),
   INVALID_PART(
       Status.Code.INVALID_ARGUMENT,
@@ -739,6 +828,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "list the upload's parts"),
   INVALID_PART_ORDER(
       Status.Code.INVALID_ARGUMENT,
@@ -747,6 +837,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "sort the parts by number"),
   PART_TOO_SMALL(
       Status.Code.INVALID_ARGUMENT,
@@ -755,6 +846,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "make every part but the last at least 5 MiB"),
   INVALID_TAG(
       Status.Code.INVALID_ARGUMENT,
@@ -763,6 +855,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "use at most 10 tags, with keys of 1 to 128 and values of up to 256 characters"),
   INVALID_OBJECT_REQUEST(
       Status.Code.INVALID_ARGUMENT,
@@ -771,6 +864,7 @@ public enum ErrorCode {
       400,
       Errno.EINVAL,
       2,
+      Effect.REJECTED,
       "correct what the message names"),
   INVALID_BUCKET_STATE(
       Status.Code.FAILED_PRECONDITION,
@@ -779,6 +873,7 @@ public enum ErrorCode {
       409,
       Errno.EINVAL,
       1,
+      Effect.FAILED,
       "keep versioning enabled on a bucket with object lock"),
   OBJECT_LOCKED(
       Status.Code.FAILED_PRECONDITION,
@@ -787,6 +882,7 @@ public enum ErrorCode {
       403,
       Errno.EPERM,
       6,
+      Effect.FAILED,
       "wait until its retention ends, or remove its legal hold"),
   BUCKET_QUOTA_EXCEEDED(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -795,6 +891,7 @@ public enum ErrorCode {
       403,
       Errno.EDQUOT,
       1,
+      Effect.FAILED,
       "delete objects, old versions or unfinished uploads, or raise the quota"),
   UPLOAD_EXPIRED(
       Status.Code.FAILED_PRECONDITION,
@@ -803,6 +900,7 @@ public enum ErrorCode {
       400,
       Errno.ETIMEDOUT,
       1,
+      Effect.FAILED,
       "upload it again, in parts if it is large"),
   NO_QUORUM_FOR_DATA(
       Status.Code.UNAVAILABLE,
@@ -811,6 +909,7 @@ public enum ErrorCode {
       503,
       Errno.EAGAIN,
       4,
+      Effect.NOT_APPLIED,
       "the write was not applied; start the nodes that are down and retry"),
   EXTENT_UNAVAILABLE(
       Status.Code.UNAVAILABLE,
@@ -819,6 +918,7 @@ public enum ErrorCode {
       503,
       Errno.EIO,
       4,
+      Effect.NOT_APPLIED,
       "start the nodes that are down"),
   DATA_LOST(
       Status.Code.DATA_LOSS,
@@ -827,6 +927,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       7,
+      Effect.FAILED,
       "restore it from a backup, or delete it; 'trivet scrub start --wait' lists all that is lost"),
   NO_SPACE(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -835,6 +936,7 @@ public enum ErrorCode {
       507,
       Errno.ENOSPC,
       1,
+      Effect.REJECTED,
       "delete data or add disk space"),
 
   // Volumes.
@@ -845,6 +947,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "see 'trivet volume ls'"),
   VOLUME_EXISTS(
       Status.Code.ALREADY_EXISTS,
@@ -853,6 +956,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       1,
+      Effect.REJECTED,
       "use it, or choose another name"),
   SNAPSHOT_NOT_FOUND(
       Status.Code.NOT_FOUND,
@@ -861,6 +965,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "see 'trivet volume snapshot ls VOLUME'"),
   SNAPSHOT_EXISTS(
       Status.Code.ALREADY_EXISTS,
@@ -869,6 +974,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       1,
+      Effect.FAILED,
       "choose another name, or delete that snapshot first"),
   VOLUME_IN_USE(
       Status.Code.FAILED_PRECONDITION,
@@ -877,6 +983,7 @@ public enum ErrorCode {
       409,
       Errno.EBUSY,
       1,
+      Effect.REJECTED,
       "unmount it there; if that server is down, wait for the mount's session to expire"),
   SESSION_EXPIRED(
       Status.Code.FAILED_PRECONDITION,
@@ -885,6 +992,7 @@ public enum ErrorCode {
       403,
       Errno.EIO,
       6,
+      Effect.FAILED,
       "unmount and mount again"),
   QUOTA_EXCEEDED(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -893,6 +1001,7 @@ public enum ErrorCode {
       507,
       Errno.EDQUOT,
       1,
+      Effect.FAILED,
       "delete files or raise the quota"),
   NO_ENTRY(
       Status.Code.NOT_FOUND,
@@ -901,6 +1010,7 @@ public enum ErrorCode {
       404,
       Errno.ENOENT,
       3,
+      Effect.REJECTED,
       "check the path"),
   ENTRY_EXISTS(
       Status.Code.ALREADY_EXISTS,
@@ -909,6 +1019,7 @@ public enum ErrorCode {
       409,
       Errno.EEXIST,
       1,
+      Effect.REJECTED,
       "choose another name"),
   NOT_A_DIRECTORY(
       Status.Code.FAILED_PRECONDITION,
@@ -917,6 +1028,7 @@ public enum ErrorCode {
       400,
       Errno.ENOTDIR,
       1,
+      Effect.REJECTED,
       "check the path"),
   IS_A_DIRECTORY(
       Status.Code.FAILED_PRECONDITION,
@@ -925,6 +1037,7 @@ public enum ErrorCode {
       400,
       Errno.EISDIR,
       1,
+      Effect.REJECTED,
       "check the path"),
   DIRECTORY_NOT_EMPTY(
       Status.Code.FAILED_PRECONDITION,
@@ -933,6 +1046,7 @@ public enum ErrorCode {
       409,
       Errno.ENOTEMPTY,
       1,
+      Effect.REJECTED,
       "delete its entries first"),
   NAME_TOO_LONG(
       Status.Code.INVALID_ARGUMENT,
@@ -941,6 +1055,7 @@ public enum ErrorCode {
       400,
       Errno.ENAMETOOLONG,
       2,
+      Effect.REJECTED,
       "use at most 255 bytes"),
   TOO_MANY_LINKS(
       Status.Code.FAILED_PRECONDITION,
@@ -949,6 +1064,7 @@ public enum ErrorCode {
       400,
       Errno.EMLINK,
       1,
+      Effect.REJECTED,
       "copy the file instead of linking it"),
   XATTRS_TOO_LARGE(
       Status.Code.FAILED_PRECONDITION,
@@ -957,6 +1073,7 @@ public enum ErrorCode {
       400,
       Errno.ENOSPC,
       1,
+      Effect.REJECTED,
       "remove some of the file's extended attributes"),
   NOT_PERMITTED(
       Status.Code.PERMISSION_DENIED,
@@ -965,6 +1082,7 @@ public enum ErrorCode {
       403,
       Errno.EPERM,
       6,
+      Effect.FAILED,
       "retry as a user with the required permission"),
   FILE_TOO_LARGE(
       Status.Code.OUT_OF_RANGE,
@@ -973,6 +1091,7 @@ public enum ErrorCode {
       400,
       Errno.EFBIG,
       1,
+      Effect.REJECTED,
       "keep the file within 2^62 bytes"),
 
   // The rest.
@@ -983,6 +1102,7 @@ public enum ErrorCode {
       501,
       Errno.ENOSYS,
       1,
+      Effect.FAILED,
       "see docs/reference/limits.md"),
   DATA_CORRUPT(
       Status.Code.DATA_LOSS,
@@ -991,6 +1111,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       7,
+      Effect.FAILED,
       "see the node's log; other nodes still have a copy"),
   DATA_TOO_NEW(
       Status.Code.FAILED_PRECONDITION,
@@ -999,6 +1120,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "start the newer version"),
   DATA_TOO_OLD(
       Status.Code.FAILED_PRECONDITION,
@@ -1007,6 +1129,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "upgrade through the intermediate versions first"),
   DATA_FOREIGN(
       Status.Code.FAILED_PRECONDITION,
@@ -1015,6 +1138,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "check --data-dir, --name and the addresses; each node needs its own data directory"),
   DATA_OUTDATED(
       Status.Code.FAILED_PRECONDITION,
@@ -1023,6 +1147,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "empty the data directory, start the node, and run 'trivet cluster add NAME'"),
   LOCAL_IO(
       Status.Code.FAILED_PRECONDITION,
@@ -1031,6 +1156,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "check that the file exists and is accessible"),
   PORT_UNUSABLE(
       Status.Code.FAILED_PRECONDITION,
@@ -1039,6 +1165,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       1,
+      Effect.FAILED,
       "stop the process that uses the port ('ss -ltnp' shows it), or choose another address"),
   CHECK_FAILED(
       Status.Code.FAILED_PRECONDITION,
@@ -1047,6 +1174,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       7,
+      Effect.FAILED,
       "see the reported problems"),
   INTERNAL(
       Status.Code.INTERNAL,
@@ -1055,6 +1183,7 @@ public enum ErrorCode {
       500,
       Errno.EIO,
       70,
+      Effect.FAILED,
       "this is a bug; please report it");
 
   private final Status.Code grpcCode;
@@ -1063,6 +1192,7 @@ public enum ErrorCode {
   private final int httpStatus;
   private final int errno;
   private final int exitCode;
+  private final Effect effect;
   private final String nextStep;
 
   ErrorCode(
@@ -1072,6 +1202,7 @@ public enum ErrorCode {
       int httpStatus,
       int errno,
       int exitCode,
+      Effect effect,
       String nextStep) {
     this.grpcCode = grpcCode;
     this.text = text;
@@ -1079,6 +1210,7 @@ public enum ErrorCode {
     this.httpStatus = httpStatus;
     this.errno = errno;
     this.exitCode = exitCode;
+    this.effect = effect;
     this.nextStep = nextStep;
   }
 
@@ -1108,6 +1240,15 @@ public enum ErrorCode {
 
   public int exitCode() {
     return exitCode;
+  }
+
+  public Effect effect() {
+    return effect;
+  }
+
+  /** Whether an idempotent request that failed with this error is worth retrying as it is. */
+  public boolean isTransient() {
+    return effect == Effect.NOT_APPLIED || effect == Effect.UNKNOWN;
   }
 
   public String nextStep() {

@@ -2,6 +2,7 @@ package dev.trivet.lessor;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -20,9 +21,7 @@ import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.BindableService;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -96,14 +95,6 @@ public final class Lessor implements AppliedListener, AutoCloseable {
    * response.
    */
   private static final long LONGEST_SILENCE_MILLIS = 2_000;
-
-  /** Errors which mean that a proposal was not appended. */
-  private static final Set<ErrorCode> NOT_APPENDED =
-      EnumSet.of(
-          ErrorCode.NOT_LEADER,
-          ErrorCode.NO_LEADER,
-          ErrorCode.TOO_MANY_REQUESTS,
-          ErrorCode.STOPPING);
 
   private final Store store;
   private final long selfId;
@@ -376,7 +367,8 @@ public final class Lessor implements AppliedListener, AutoCloseable {
       return !outcome.hasRefusal();
     } catch (ExecutionException e) {
       boolean isNotAppended =
-          e.getCause() instanceof TrivetException failure && NOT_APPENDED.contains(failure.code());
+          e.getCause() instanceof TrivetException failure
+              && failure.code().effect() == Effect.NOT_APPLIED;
       // This error says nothing about the outcome of an earlier attempt.
       if (isNotAppended && unsettled.isEmpty()) {
         deadlines.spare(overdue);

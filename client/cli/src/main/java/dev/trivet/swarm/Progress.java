@@ -1,5 +1,6 @@
 package dev.trivet.swarm;
 
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.Deadline;
@@ -90,8 +91,6 @@ public final class Progress {
   }
 
   static boolean isTransient(ErrorCode code) {
-    return code == ErrorCode.DOCKER_FAILED
-        || code.exitCode() == ErrorCode.UNREACHABLE.exitCode()
-        || code.exitCode() == ErrorCode.OUTCOME_UNKNOWN.exitCode();
+    return code == ErrorCode.DOCKER_FAILED || code.isTransient() || code.effect() == Effect.BLOCKED;
   }
 }

@@ -38,10 +38,6 @@ final class Retries {
   }
 
   private static boolean mayPass(ErrorCode code) {
-    return switch (code) {
-      case VOLUME_IN_USE, NO_LEADER, NOT_LEADER, STOPPING, UNREACHABLE -> true;
-      case TOO_MANY_REQUESTS, OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> true;
-      default -> false;
-    };
+    return code.isTransient() || code == ErrorCode.VOLUME_IN_USE;
   }
 }

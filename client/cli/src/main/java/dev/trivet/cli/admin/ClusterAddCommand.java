@@ -132,10 +132,8 @@ final class ClusterAddCommand implements Callable<Integer> {
   }
 
   private static boolean mayPass(ErrorCode code) {
-    return switch (code) {
-      case LEARNER_NOT_READY, NO_LEADER, NOT_LEADER, UNREACHABLE, STOPPING -> true;
-      case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED, TOO_MANY_REQUESTS, COPIES_MISSING -> true;
-      default -> false;
-    };
+    return code.isTransient()
+        || code == ErrorCode.LEARNER_NOT_READY
+        || code == ErrorCode.COPIES_MISSING;
   }
 }

@@ -6,6 +6,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ClusterHealth;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -16,7 +17,6 @@ import dev.trivet.proto.console.Verdict;
 import io.grpc.Deadline;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -35,10 +35,6 @@ import picocli.CommandLine.Option;
     })
 final class ClusterStatusCommand implements Callable<Integer> {
   private static final long PAUSE_MILLIS = 200;
-
-  /** The exit codes of transient errors: no node or leader was reached, or none responded. */
-  private static final Set<Integer> WORTH_WAITING =
-      Set.of(ErrorCode.UNREACHABLE.exitCode(), ErrorCode.OUTCOME_UNKNOWN.exitCode());
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
@@ -83,7 +79,7 @@ final class ClusterStatusCommand implements Callable<Integer> {
           print(status);
         }
       } catch (TrivetException e) {
-        if (!WORTH_WAITING.contains(e.code().exitCode())) {
+        if (!e.code().isTransient() && e.code().effect() != Effect.BLOCKED) {
           throw e;
         }
         lacks = List.of(String.valueOf(e.getMessage()));

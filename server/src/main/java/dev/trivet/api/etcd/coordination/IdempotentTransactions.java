@@ -9,7 +9,6 @@ import dev.trivet.proto.etcd.TxnResponse;
 import dev.trivet.proto.log.RequestId;
 import java.security.SecureRandom;
 import java.util.Deque;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -30,16 +29,6 @@ final class IdempotentTransactions {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int LANES = 1_024;
   private static final int CLIENT_BYTES = 16;
-
-  /** The errors that leave an earlier attempt's outcome unknown. */
-  static final Set<ErrorCode> UNANSWERED =
-      Set.of(
-          ErrorCode.OUTCOME_UNKNOWN,
-          ErrorCode.DEADLINE_EXCEEDED,
-          ErrorCode.NOT_LEADER,
-          ErrorCode.NO_LEADER,
-          ErrorCode.UNREACHABLE,
-          ErrorCode.TOO_MANY_REQUESTS);
 
   private final KeyCalls calls;
 
@@ -82,6 +71,11 @@ final class IdempotentTransactions {
     }
   }
 
+  /** Whether a retry at this node can settle an earlier attempt's outcome. */
+  static boolean isRetriable(ErrorCode code) {
+    return code.isTransient() && code != ErrorCode.STOPPING;
+  }
+
   private Answer untilAnswered(TxnRequest request) {
     long begin = System.nanoTime();
     boolean isNew = true;
@@ -90,7 +84,7 @@ final class IdempotentTransactions {
         return new Answer(calls.txn(request), isNew);
       } catch (TrivetException e) {
         isNew = isNew && e.code() != ErrorCode.OUTCOME_UNKNOWN;
-        if (isNew || !UNANSWERED.contains(e.code()) || System.nanoTime() - begin > LIMIT_NANOS) {
+        if (isNew || !isRetriable(e.code()) || System.nanoTime() - begin > LIMIT_NANOS) {
           throw e;
         }
       }

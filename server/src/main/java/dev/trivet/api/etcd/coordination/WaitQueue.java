@@ -235,7 +235,7 @@ final class WaitQueue {
           getMarker("Line.a-place-in-a-line-was-not-given-up"),
           "a place in a line was not given up",
           e);
-      return !IdempotentTransactions.UNANSWERED.contains(e.code());
+      return !IdempotentTransactions.isRetriable(e.code());
     }
   }
 

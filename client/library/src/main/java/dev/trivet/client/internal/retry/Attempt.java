@@ -3,6 +3,7 @@ package dev.trivet.client.internal.retry;
 import dev.trivet.client.internal.rpc.CancelledCalls;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.internal.rpc.OneCall;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.Deadline;
@@ -89,6 +90,6 @@ final class Attempt<Q, A> {
   }
 
   private static boolean isWithoutAnswer(TrivetException error) {
-    return error.code() == ErrorCode.OUTCOME_UNKNOWN || error.code() == ErrorCode.DEADLINE_EXCEEDED;
+    return error.code().effect() == Effect.UNKNOWN;
   }
 }

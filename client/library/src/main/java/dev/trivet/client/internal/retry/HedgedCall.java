@@ -1,7 +1,7 @@
 package dev.trivet.client.internal.retry;
 
 import dev.trivet.client.internal.rpc.ClientContext;
-import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -78,9 +78,8 @@ final class HedgedCall<A> {
     Throwable told = failure;
     synchronized (this) {
       underWay--;
-      if (failure instanceof TrivetException error && isUndecided(error.code())) {
-        if (error.code() == ErrorCode.OUTCOME_UNKNOWN
-            || error.code() == ErrorCode.DEADLINE_EXCEEDED) {
+      if (failure instanceof TrivetException error && error.code().isTransient()) {
+        if (error.code().effect() == Effect.UNKNOWN) {
           unknown = error;
         }
         if (underWay > 0) {
@@ -90,11 +89,5 @@ final class HedgedCall<A> {
       }
     }
     result.completeExceptionally(told);
-  }
-
-  private static boolean isUndecided(ErrorCode code) {
-    return code == ErrorCode.OUTCOME_UNKNOWN
-        || code == ErrorCode.DEADLINE_EXCEEDED
-        || RetryPolicy.isPassing(code);
   }
 }

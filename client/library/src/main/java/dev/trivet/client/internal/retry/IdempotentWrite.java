@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.rpc.CancelledCalls;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.internal.rpc.OneCall;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.KVGrpc;
@@ -185,8 +186,18 @@ final class IdempotentWrite<Q, A> {
       notTaken(number, error);
       return;
     }
-    switch (error.code()) {
-      case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> {
+    if (error.code() == ErrorCode.REQUEST_FORGOTTEN
+        && !mayBeApplied
+        && number != null
+        && isAlone()) {
+      // Nothing was applied, so retry as a new request with a new client id.
+      clientContext.numbers().forgotten(number);
+      renumber(number);
+      again(ErrorCode.UNREACHABLE, error);
+      return;
+    }
+    switch (error.code().effect()) {
+      case UNKNOWN -> {
         mayBeApplied = true;
         if (number == null || retryPolicy.deadline().isExpired()) {
           fail(error);
@@ -194,18 +205,9 @@ final class IdempotentWrite<Q, A> {
           whenSafe(() -> again(ErrorCode.UNREACHABLE, error), () -> fail(error));
         }
       }
-      case REQUEST_FORGOTTEN -> {
-        if (mayBeApplied || number == null || !isAlone()) {
-          fail(error);
-        } else {
-          // Nothing was applied, so retry as a new request with a new client id.
-          clientContext.numbers().forgotten(number);
-          renumber(number);
-          again(ErrorCode.UNREACHABLE, error);
-        }
-      }
-      case INVALID_AUTH_TOKEN, AUTH_REVISION_OLD, USER_EMPTY -> refused(number, error);
-      default -> again(error.code(), error);
+      case UNAUTHENTICATED -> refused(number, error);
+      case NOT_APPLIED -> again(error.code(), error);
+      case REJECTED, BLOCKED, FAILED -> fail(error);
     }
   }
 
@@ -304,7 +306,7 @@ final class IdempotentWrite<Q, A> {
       if (error.code() == ErrorCode.ANSWER_FORGOTTEN) {
         applied = error;
       }
-      if (!isAnswerToTheNumber(error.code())) {
+      if (error.code().effect() != Effect.REJECTED) {
         if (senders > 0) {
           return;
         }
@@ -319,15 +321,5 @@ final class IdempotentWrite<Q, A> {
         ? ErrorCode.OUTCOME_UNKNOWN.exception(
             "the request may have been applied; a retry failed with: " + last.getMessage(), last)
         : last;
-  }
-
-  /**
-   * Whether this is a rejection that the state machine caches, or that depends only on the request.
-   */
-  private static boolean isAnswerToTheNumber(ErrorCode code) {
-    return switch (code) {
-      case NO_SPACE, BUCKET_EXISTS, BUCKET_NOT_EMPTY, VOLUME_EXISTS, VOLUME_IN_USE -> true;
-      default -> code.exitCode() == 2 || code.exitCode() == 3;
-    };
   }
 }

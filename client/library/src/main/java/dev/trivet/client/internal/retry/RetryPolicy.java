@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.retry;
 
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.Deadline;
@@ -88,18 +89,11 @@ public final class RetryPolicy {
 
   /** Whether a retry may succeed and is safe. */
   boolean isWorthRepeating(ErrorCode code) {
-    return switch (code) {
-      case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> !isWrite;
-      default -> isPassing(code);
-    };
+    return isWrite ? isPassing(code) : code.isTransient();
   }
 
   /** Whether the error is transient and means that nothing was applied. */
   public static boolean isPassing(ErrorCode code) {
-    return switch (code) {
-      case NO_LEADER, NOT_LEADER, STOPPING, TOO_MANY_REQUESTS, UNREACHABLE -> true;
-      case NO_QUORUM_FOR_DATA, EXTENT_UNAVAILABLE -> true;
-      default -> false;
-    };
+    return code.effect() == Effect.NOT_APPLIED;
   }
 }

@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.rpc;
 
 import dev.trivet.client.internal.rpc.Tokens.Token;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.CallOptions;
@@ -108,12 +109,8 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
 
   /** Fails a call that was never sent, or whose attempts were all rejected. */
   private void fail(TrivetException error) {
-    ErrorCode code =
-        switch (error.code()) {
-          // The unknown outcome is that of the token request, not of this call.
-          case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> ErrorCode.UNREACHABLE;
-          default -> error.code();
-        };
+    // An unknown outcome is that of the token request, not of this call.
+    ErrorCode code = error.code().effect() == Effect.UNKNOWN ? ErrorCode.UNREACHABLE : error.code();
     TrivetException told = code.exception(String.valueOf(error.getMessage()), error);
     close(
         code.grpcCode().toStatus().withDescription(told.getMessage()),
