@@ -5,6 +5,11 @@ import static dev.trivet.mount.TestMount.name;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.client.internal.session.SessionCalls;
+import dev.trivet.client.internal.session.SessionClock;
+import dev.trivet.client.internal.session.SessionListener;
+import dev.trivet.client.internal.session.SessionRetries;
+import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.journal.Futures;
@@ -137,7 +142,9 @@ final class JournalIT extends InProcessMounts {
   void callsOutlastAnOutageOfHoursUnlessTheMountIsClosing() {
     AtomicLong now = new AtomicLong();
     SessionClock clock = new SessionClock(now::get, Duration.ofSeconds(15), Duration.ZERO, 0);
-    SessionCalls calls = new SessionCalls(mount.channel, clock, 1, now::get);
+    SessionRetries retries =
+        new SessionRetries(clock, SessionRetries.Mode.WAIT, SessionListener.NONE, now::get);
+    SessionCalls calls = new SessionCalls(1, SessionTransport.of(mount.channel), retries);
     GetVolumeRequest request = GetVolumeRequest.newBuilder().setName(volume).build();
     mount.channel.rejection =
         _ ->
@@ -148,7 +155,7 @@ final class JournalIT extends InProcessMounts {
     assertThat(calls.call(VolumesGrpc.getGetVolumeMethod(), request).hasVolume()).isTrue();
 
     now.set(0);
-    clock.giveUpAfter(SessionCalls.PATIENCE);
+    clock.giveUpAfter(SessionRetries.PATIENCE);
     assertFails(ErrorCode.UNREACHABLE, () -> calls.call(VolumesGrpc.getGetVolumeMethod(), request));
   }
 

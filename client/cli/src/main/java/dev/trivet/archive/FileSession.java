@@ -1,37 +1,32 @@
 package dev.trivet.archive;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.client.internal.session.ClientSession;
+import dev.trivet.client.internal.session.ExtentUpload;
+import dev.trivet.client.internal.session.SessionCalls;
+import dev.trivet.client.internal.session.SessionClock;
+import dev.trivet.client.internal.session.SessionGrant;
+import dev.trivet.client.internal.session.SessionListener;
+import dev.trivet.client.internal.session.SessionRetries;
+import dev.trivet.client.internal.session.SessionTransport;
+import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.CloseSessionRequest;
-import dev.trivet.proto.api.GetAttributesRequest;
-import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.OpenSessionRequest;
-import dev.trivet.proto.api.ReadDirectoryRequest;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.api.ReadFileRequest;
-import dev.trivet.proto.api.RenewSessionRequest;
-import dev.trivet.proto.api.SeekRequest;
-import dev.trivet.proto.api.SeekResponse;
 import dev.trivet.proto.api.VolumesGrpc;
-import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Xattr;
-import io.grpc.Deadline;
-import io.grpc.StatusException;
-import java.security.SecureRandom;
+import io.grpc.Channel;
+import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,26 +37,17 @@ public final class FileSession implements AutoCloseable {
   public static final long ROOT = 1;
 
   private static final Duration TTL = Duration.ofSeconds(30);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(60);
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
-  private static final int MESSAGE_BYTES = 256 << 10;
 
-  /** The exit codes of "not applied" and "outcome unknown". Every call here is idempotent. */
-  private static final Set<Integer> RETRIED =
-      Set.of(ErrorCode.UNREACHABLE.exitCode(), ErrorCode.OUTCOME_UNKNOWN.exitCode());
+  private final Channel channel;
+  private final ClientSession session;
+  private final SessionCalls calls;
 
-  private final VolumesGrpc.VolumesBlockingV2Stub volumes;
-  private final long id = new SecureRandom().nextLong() | 1;
-  private final Thread renewer =
-      Thread.ofPlatform().name("session-renewer").daemon().unstarted(this::renew);
-  private long sequence;
-
-  private interface Call<T> {
-    T on(VolumesGrpc.VolumesBlockingV2Stub volumes) throws StatusException, InterruptedException;
-  }
-
-  private FileSession(TrivetClient client) {
-    this.volumes = VolumesGrpc.newBlockingV2Stub(client.channel());
+  private FileSession(Channel channel, SessionGrant grant) {
+    SessionClock clock = grant.newClock(System::nanoTime, Duration.ZERO);
+    SessionRetries retries = new SessionRetries(clock, SessionRetries.Mode.FAIL, SessionListener.NONE, System::nanoTime);
+    this.channel = channel;
+    this.session = new ClientSession(channel, grant, SessionTransport.of(channel), retries);
+    this.calls = session.calls();
   }
 
   /** Returns whether the volume was created. */
@@ -84,69 +70,47 @@ public final class FileSession implements AutoCloseable {
    * @param purpose shown as the volume's holder
    */
   public static FileSession open(TrivetClient client, String volume, String purpose) {
-    FileSession session = new FileSession(client);
-    OpenSessionRequest request =
-        OpenSessionRequest.newBuilder()
-            .setVolume(volume)
-            .setHolder(purpose + ", process " + ProcessHandle.current().pid())
-            .setTtlMillis(TTL.toMillis())
-            .setSessionId(session.id)
-            .build();
-    var _ = session.call(stub -> stub.openSession(request));
-    session.renewer.start();
-    return session;
+    String holder = purpose + ", process " + ProcessHandle.current().pid();
+    OpenSessionRequest request = SessionGrant.request(volume, holder, TTL).build();
+    SessionGrant grant;
+    try {
+      grant = SessionGrant.open(client.channel(), request, SessionRetries.PATIENCE, System::nanoTime);
+    } catch (TrivetException e) {
+      // No file has changed, and a session that was opened nonetheless expires.
+      throw e.code().effect() == Effect.UNKNOWN ? ErrorCode.UNREACHABLE.exception("no node responded: " + e.getMessage(), e) : e;
+    }
+    FileSession files = new FileSession(client.channel(), grant);
+    files.session.start();
+    return files;
   }
 
   Attributes attributes(long inode) {
-    return call(stub -> stub.getAttributes(about(inode))).getAttributes();
+    return calls.attributes(inode);
   }
 
   List<Xattr> xattrs(long inode) {
-    return call(stub -> stub.getXattrs(about(inode))).getXattrsList();
-  }
-
-  private GetAttributesRequest about(long inode) {
-    return GetAttributesRequest.newBuilder().setSessionId(id).setInode(inode).build();
+    return calls.xattrs(inode);
   }
 
   /** Null if there is no such name. */
   public @Nullable Attributes lookup(long parent, ByteString name) {
-    LookupRequest request =
-        LookupRequest.newBuilder().setSessionId(id).setParent(parent).setName(name).build();
-    try {
-      return call(stub -> stub.lookup(request)).getAttributes();
-    } catch (TrivetException e) {
-      if (e.code() == ErrorCode.NO_ENTRY) {
-        return null;
-      }
-      throw e;
-    }
+    return calls.lookup(parent, name);
   }
 
   public ReadDirectoryResponse list(long directory, ByteString afterName) {
-    ReadDirectoryRequest.Builder request = ReadDirectoryRequest.newBuilder().setSessionId(id);
-    request.setInode(directory).setAfterName(afterName).setLimit(256);
-    return call(stub -> stub.readDirectory(request.build()));
+    return calls.list(directory, afterName, 256);
   }
 
   /** The first hole, or the first data, at or after an offset; the file's size if there is none. */
   long seek(long inode, long offset, boolean hole) {
-    SeekRequest.Builder request =
-        SeekRequest.newBuilder().setSessionId(id).setInode(inode).setOffset(offset).setHole(hole);
-    SeekResponse response;
-    do {
-      response = call(stub -> stub.seek(request.build()));
-      request.setOffset(response.getOffset());
-    } while (response.getMore());
-    return response.getOffset();
+    return calls.seek(inode, offset, hole);
   }
 
   ByteString read(long inode, long offset, long length) {
-    ReadFileRequest.Builder request = ReadFileRequest.newBuilder().setSessionId(id);
+    ReadFileRequest.Builder request = ReadFileRequest.newBuilder().setSessionId(calls.sessionId());
     request.setInode(inode).setOffset(offset).setLength(length);
-    return call(
-        stub -> {
-          var responses = stub.readFile(request.build());
+    return calls.retry("ReadFile", options -> {
+          var responses = ClientCalls.blockingV2ServerStreamingCall(channel, VolumesGrpc.getReadFileMethod(), options, request.build());
           ByteString bytes = ByteString.EMPTY;
           for (var next = responses.read(); next != null; next = responses.read()) {
             bytes = bytes.concat(next.getData());
@@ -156,76 +120,15 @@ public final class FileSession implements AutoCloseable {
   }
 
   WriteExtentResponse upload(ByteString bytes) {
-    return call(
-        stub -> {
-          var upload = stub.writeExtent();
-          boolean isOpen = true;
-          for (int at = 0; isOpen && at < bytes.size(); at += MESSAGE_BYTES) {
-            ByteString part = bytes.substring(at, Math.min(bytes.size(), at + MESSAGE_BYTES));
-            isOpen =
-                upload.write(
-                    WriteExtentRequest.newBuilder().setSessionId(id).setData(part).build());
-          }
-          upload.halfClose();
-          return requireNonNull(upload.read(), "the upload's response");
-        });
+    return calls.retry("WriteExtent", options -> ExtentUpload.send(channel, options, calls.sessionId(), bytes.asReadOnlyByteBufferList()));
   }
 
   MutateResponse mutate(List<Operation> operations, long uploadBeganMillis) {
-    MutateRequest request =
-        MutateRequest.newBuilder()
-            .setSessionId(id)
-            .setSequence(++sequence)
-            .setUploadBeganMillis(uploadBeganMillis)
-            .addAllOperations(operations)
-            .build();
-    return call(stub -> stub.mutate(request));
-  }
-
-  private <T> T call(Call<T> call) {
-    Deadline deadline = Deadline.after(RETRY_LIMIT.toSeconds(), TimeUnit.SECONDS);
-    try {
-      while (true) {
-        try {
-          return call.on(volumes.withDeadline(deadline));
-        } catch (StatusException e) {
-          TrivetException error =
-              StatusMapper.of(e.getStatus().asRuntimeException(e.getTrailers()), false);
-          if (!RETRIED.contains(error.code().exitCode()) || deadline.isExpired()) {
-            throw error;
-          }
-        }
-        Thread.sleep(RETRY_PAUSE);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw ErrorCode.STOPPING.exception("interrupted", e);
-    }
-  }
-
-  private void renew() {
-    RenewSessionRequest request = RenewSessionRequest.newBuilder().setSessionId(id).build();
-    try {
-      while (true) {
-        Thread.sleep(TTL.dividedBy(6));
-        try {
-          var _ = volumes.withDeadlineAfter(TTL.dividedBy(6)).renewSession(request);
-        } catch (StatusException _) {
-          // Retried in the next round. If the session expires, the next call fails.
-        }
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
+    return calls.mutate(MutateRequest.newBuilder().addAllOperations(operations).setUploadBeganMillis(uploadBeganMillis));
   }
 
   @Override
   public void close() {
-    renewer.interrupt();
-    try {
-      var _ = volumes.closeSession(CloseSessionRequest.newBuilder().setSessionId(id).build());
-    } catch (StatusException _) {
-      // The session expires by itself, and all changes are already durable.
-    }
+    session.close();
   }
 }

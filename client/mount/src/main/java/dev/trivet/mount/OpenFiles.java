@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -174,7 +175,7 @@ final class OpenFiles {
     long lost = 0;
     synchronized (cache) {
       boolean isRejected =
-          !(failure instanceof TrivetException e && SessionCalls.isPassing(e.code()));
+          !(failure instanceof TrivetException e && SessionRetries.isRetried(e.code()));
       if (file.handles == 0 && isRejected) {
         // First, because the discard releases the callers that wait in fsync.
         losePages(inode);

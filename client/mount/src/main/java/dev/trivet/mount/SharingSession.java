@@ -1,5 +1,7 @@
 package dev.trivet.mount;
 
+import dev.trivet.client.internal.session.SessionCalls;
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.mount.shared.ExclusiveFileSystem;
 import dev.trivet.mount.shared.Handover;
 import dev.trivet.mount.shared.SharedMount;
@@ -43,7 +45,7 @@ final class SharingSession implements SharedSession {
 
   private static SharedMount.Settings sharedSettings(MountState.Settings settings) {
     // A mount that is alone and has died holds up the next one until its session has expired.
-    Duration joinLimit = SessionCalls.PATIENCE;
+    Duration joinLimit = SessionRetries.PATIENCE;
     return new SharedMount.Settings(settings.cacheBytes(), joinLimit, settings.clock());
   }
 

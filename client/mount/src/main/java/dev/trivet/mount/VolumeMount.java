@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.MetricsPage;
@@ -267,7 +268,7 @@ public final class VolumeMount implements AutoCloseable {
   @Override
   public void close() {
     session.beginClosing();
-    fileSystem.fetchMappedPages(SessionCalls.PATIENCE);
+    fileSystem.fetchMappedPages(SessionRetries.PATIENCE);
     writeBack();
     // Does not wait for programs that use the mount. Later writes are stored once it has ended.
     connection.close();

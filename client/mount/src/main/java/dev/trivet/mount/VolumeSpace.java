@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.client.internal.session.SessionCalls;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

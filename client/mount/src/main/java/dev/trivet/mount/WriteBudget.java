@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -58,7 +59,7 @@ public final class WriteBudget {
       try {
         largest.freeMemory();
       } catch (TrivetException e) {
-        if (largest == writer || SessionCalls.isPassing(e.code())) {
+        if (largest == writer || SessionRetries.isRetried(e.code())) {
           throw e;
         }
         refused.add(largest);

@@ -5,23 +5,21 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.client.internal.session.ExtentUpload;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.ReadFileResponse;
 import dev.trivet.proto.api.VolumesGrpc;
-import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -47,7 +45,6 @@ public final class DataPath {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration UPLOAD_TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_RANGE_BYTES = 1 << 20;
-  private static final int MESSAGE_BYTES = 256 << 10;
 
   /** Read-ahead chunks of all mounts of this process, which share its memory. */
   private static final BufferPool READ_AHEAD_CHUNKS =
@@ -211,38 +208,9 @@ public final class DataPath {
         (int) Math.min(content.stream().mapToLong(ByteBuffer::remaining).sum(), MAX_RANGE_BYTES);
     UPLOAD_BYTES.acquire(bytes);
     try {
-      return send(content);
+      return ExtentUpload.send(channel, near(UPLOAD_TIMEOUT), sessionId, content);
     } finally {
       UPLOAD_BYTES.release(bytes);
-    }
-  }
-
-  private WriteExtentResponse send(List<ByteBuffer> content)
-      throws StatusException, InterruptedException {
-    BlockingClientCall<WriteExtentRequest, WriteExtentResponse> call =
-        ClientCalls.blockingClientStreamingCall(
-            channel, VolumesGrpc.getWriteExtentMethod(), near(UPLOAD_TIMEOUT));
-    try {
-      // Pieces are joined, as a message for each page would cost more than its bytes.
-      ByteString all =
-          ByteString.copyFrom(content.stream().map(UnsafeByteOperations::unsafeWrap).toList());
-      WriteExtentRequest.Builder message = WriteExtentRequest.newBuilder().setSessionId(sessionId);
-      int at = 0;
-      boolean isOpen;
-      do {
-        int end = Math.min(all.size(), at + MESSAGE_BYTES);
-        isOpen = call.write(message.setData(all.substring(at, end)).build());
-        message.clear();
-        at = end;
-      } while (isOpen && at < all.size());
-      call.halfClose();
-      WriteExtentResponse response = call.read();
-      if (response == null) {
-        throw ErrorCode.INTERNAL.exception("WriteExtent ended without a response");
-      }
-      return response;
-    } finally {
-      call.cancel("done", null);
     }
   }
 

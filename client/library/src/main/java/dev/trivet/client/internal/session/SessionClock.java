@@ -1,4 +1,4 @@
-package dev.trivet.mount;
+package dev.trivet.client.internal.session;
 
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * succeeds. That renewal also covers the time in between, because an ended session is never
  * revived.
  */
-final class SessionClock {
+public final class SessionClock {
   private final LongSupplier nanoTime;
   private final long usableNanos;
   private final ReentrantLock lock = new ReentrantLock();
@@ -29,15 +29,23 @@ final class SessionClock {
   private volatile @Nullable Long giveUpNanos;
 
   /**
+   * Starts the clock of a session that was just granted.
+   *
    * @param nanoTime a monotonic clock
    * @param timeToLive of the session on the cluster
    * @param margin how much earlier the session stops being certain here
    * @param openedNanos the clock before the session was requested
    */
-  SessionClock(LongSupplier nanoTime, Duration timeToLive, Duration margin, long openedNanos) {
+  public SessionClock(
+      LongSupplier nanoTime, Duration timeToLive, Duration margin, long openedNanos) {
     this.nanoTime = nanoTime;
     this.usableNanos = timeToLive.minus(margin).toNanos();
     this.endNanos = openedNanos + usableNanos;
+  }
+
+  /** The monotonic clock on which the session's times are measured. */
+  long now() {
+    return nanoTime.getAsLong();
   }
 
   /**
@@ -70,7 +78,7 @@ final class SessionClock {
   }
 
   /** Limits all waiting for the cluster. Only the first call has an effect. */
-  synchronized void giveUpAfter(Duration limit) {
+  public synchronized void giveUpAfter(Duration limit) {
     if (giveUpNanos == null) {
       giveUpNanos = nanoTime.getAsLong() + limit.toNanos();
     }
@@ -95,7 +103,7 @@ final class SessionClock {
   }
 
   /** Whether no other mount can have the volume now. */
-  boolean isCertain() {
+  public boolean isCertain() {
     lock.lock();
     try {
       return !isOver && nanoTime.getAsLong() - endNanos < 0;

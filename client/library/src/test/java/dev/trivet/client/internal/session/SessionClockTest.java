@@ -1,4 +1,4 @@
-package dev.trivet.mount;
+package dev.trivet.client.internal.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,209 @@
+package dev.trivet.client.internal.session;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.SessionResponse;
+import dev.trivet.proto.log.SessionRecord;
+import io.grpc.Channel;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The right to use a volume, for as long as it is renewed. A dedicated thread renews it every third
+ * of its TTL. If the cluster is unreachable for so long that another client may have the volume,
+ * the session is uncertain until a renewal succeeds. If the cluster reports that it is gone, it is
+ * permanently fenced. Thread-safe.
+ */
+public class ClientSession implements AutoCloseable {
+  private final Channel channel;
+  private final SessionResponse opened;
+  private final SessionRecord record;
+  private final SessionClock clock;
+  private final SessionListener listener;
+  private final SessionCalls calls;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final CountDownLatch renewalsEnded = new CountDownLatch(1);
+  private volatile boolean isGivenBack;
+  private volatile boolean isRenewalRejected;
+  private volatile int featureLevel;
+  private volatile long renewedNanos;
+
+  /**
+   * Creates a session, which must be started before any other use.
+   *
+   * @param channel carries the renewals
+   * @param transport carries all other calls
+   */
+  public ClientSession(
+      Channel channel, SessionGrant grant, SessionTransport transport, SessionRetries retries) {
+    this.channel = channel;
+    this.opened = grant.response();
+    this.record = grant.session();
+    this.clock = retries.clock;
+    this.listener = retries.listener;
+    this.calls = new SessionCalls(record.getSessionId(), transport, retries);
+    this.featureLevel = opened.getFeatureLevel();
+    this.renewedNanos = clock.now();
+  }
+
+  /** Starts the renewals. */
+  public void start() {
+    listener.renewed(opened);
+    Thread.ofPlatform().daemon().name("volume-session").start(this::renewUntilOver);
+  }
+
+  public SessionCalls calls() {
+    return calls;
+  }
+
+  public boolean isOver() {
+    return clock.isOver();
+  }
+
+  public boolean isCertain() {
+    return clock.isCertain();
+  }
+
+  /**
+   * Waits until the session certainly lives, through an outage of any length.
+   *
+   * @return false if it is over, the wait was cancelled, or renewals keep being rejected
+   */
+  public boolean awaitCertain(BooleanSupplier isCancelled) {
+    long began = System.nanoTime();
+    while (!clock.awaitCertain(SessionGrant.RETRY_PAUSE)) {
+      boolean isHopeless =
+          isRenewalRejected && System.nanoTime() - began > SessionRetries.PATIENCE.toNanos();
+      if (clock.isOver() || clock.hasGivenUp() || isHopeless || isCancelled.getAsBoolean()) {
+        return false;
+      }
+      if (Thread.currentThread().isInterrupted()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** From now on an outage is waited out for {@link SessionRetries#PATIENCE} at most. */
+  public void beginClosing() {
+    clock.giveUpAfter(SessionRetries.PATIENCE);
+  }
+
+  public boolean isClosing() {
+    return clock.isClosing();
+  }
+
+  public boolean hasGivenUp() {
+    return clock.hasGivenUp();
+  }
+
+  /** Ends the session here; on the cluster it expires. */
+  public void fence() {
+    clock.end();
+  }
+
+  /** Whether it ended for a reason other than {@link #close}. */
+  public boolean isFenced() {
+    return !isGivenBack && clock.isOver();
+  }
+
+  /** Whether no renewal has succeeded for two thirds of the time to live. */
+  public boolean isStalled() {
+    Duration limit = Duration.ofMillis(record.getTtlMillis()).multipliedBy(2).dividedBy(3);
+    return clock.now() - renewedNanos > limit.toNanos();
+  }
+
+  /** The cluster's, as of the last renewal. */
+  public int featureLevel() {
+    return featureLevel;
+  }
+
+  public boolean isShared() {
+    return record.getIsShared();
+  }
+
+  public boolean isReadOnly() {
+    return record.getIsReadOnly();
+  }
+
+  public String volume() {
+    return record.getVolume();
+  }
+
+  /**
+   * Stops the renewals, releases the volume if the session is still live, and ends the session.
+   * Data that is not written back by then is lost.
+   */
+  @Override
+  public void close() {
+    beginClosing();
+    closing.countDown();
+    try {
+      renewalsEnded.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (clock.isOver()) {
+      return;
+    }
+    isGivenBack = true;
+    try {
+      calls.closeSession();
+    } catch (TrivetException e) {
+      // Another request of a shared mount may detect the end first.
+      if (e.code() != ErrorCode.SESSION_EXPIRED) {
+        listener.closeFailed(e);
+      }
+    } finally {
+      clock.end();
+    }
+  }
+
+  /** Renews the session a last time, and ends it only here: another process will resume it. */
+  public void leave() {
+    closing.countDown();
+    var unused = renew(SessionGrant.RESUME_ATTEMPT);
+    isGivenBack = true;
+    clock.end();
+  }
+
+  private void renewUntilOver() {
+    Duration third = Duration.ofMillis(record.getTtlMillis()).dividedBy(3);
+    Duration pause = third;
+    try {
+      while (!closing.await(pause.toNanos(), TimeUnit.NANOSECONDS) && !clock.isOver()) {
+        pause = renew(third.dividedBy(2)) ? third : SessionGrant.RETRY_PAUSE;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      // However this thread ended, the session is no longer renewed.
+      if (closing.getCount() > 0) {
+        clock.end();
+        listener.lost();
+      }
+      renewalsEnded.countDown();
+    }
+  }
+
+  private boolean renew(Duration limit) {
+    try {
+      SessionGrant grant = SessionGrant.renew(channel, record.getSessionId(), limit, clock::now);
+      featureLevel = grant.response().getFeatureLevel();
+      listener.renewed(grant.response());
+      renewedNanos = grant.sentNanos();
+      isRenewalRejected = false;
+      clock.renewed(grant.sentNanos());
+      return true;
+    } catch (TrivetException e) {
+      isRenewalRejected = !SessionRetries.isOutage(e.code());
+      switch (e.code()) {
+        case SESSION_EXPIRED, VOLUME_NOT_FOUND -> clock.end();
+        default -> listener.renewalFailed(e);
+      }
+      return false;
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package dev.trivet.client.internal.session;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.CloseSessionRequest;
+import dev.trivet.proto.api.GetAttributesRequest;
+import dev.trivet.proto.api.LookupRequest;
+import dev.trivet.proto.api.MutateRequest;
+import dev.trivet.proto.api.MutateResponse;
+import dev.trivet.proto.api.ReadDirectoryRequest;
+import dev.trivet.proto.api.ReadDirectoryResponse;
+import dev.trivet.proto.api.SeekRequest;
+import dev.trivet.proto.api.SeekResponse;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.Xattr;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests of one session. The cluster checks the session on each. All are idempotent:
+ * mutations are numbered, and an extent that nothing refers to is deleted. Methods block, retry as
+ * {@link SessionRetries} does, and throw {@link TrivetException}. Thread-safe.
+ */
+public final class SessionCalls {
+  private final long sessionId;
+  private final SessionTransport transport;
+  private final SessionRetries retries;
+  private final AtomicLong mutations = new AtomicLong();
+
+  public SessionCalls(long sessionId, SessionTransport transport, SessionRetries retries) {
+    this.sessionId = sessionId;
+    this.transport = transport;
+    this.retries = retries;
+  }
+
+  public long sessionId() {
+    return sessionId;
+  }
+
+  /** Numbers all later mutations above those of the process that had the session before. */
+  public void continueAfter(long lastMutation) {
+    mutations.set(lastMutation);
+  }
+
+  /** Makes any unary call but a mutation. */
+  public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+    return retry(method.getFullMethodName(), options -> transport.call(method, request, options));
+  }
+
+  /** Makes a call whose attempts the caller implements, such as a streaming one. */
+  public <A> A retry(String method, SessionRetries.Attempt<A> attempt) {
+    return retries.run(method, false, attempt);
+  }
+
+  /** A single attempt of a call that changes nothing. */
+  public <Q, A> A callOnce(MethodDescriptor<Q, A> method, Q request) {
+    return once(method, request, CallOptions.DEFAULT.withDeadlineAfter(SessionRetries.ATTEMPT));
+  }
+
+  private <Q, A> A once(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
+    try {
+      return transport.call(method, request, options);
+    } catch (StatusRuntimeException e) {
+      throw StatusMapper.of(e, false);
+    }
+  }
+
+  /**
+   * Adds the session and the next number to a mutation, and applies it exactly once. Called by one
+   * thread at a time.
+   *
+   * @throws TrivetException a rejection, unless {@link SessionRetries#isUndecided} or
+   *     SESSION_EXPIRED
+   */
+  public MutateResponse mutate(MutateRequest.Builder mutation) {
+    MutateRequest request =
+        mutation.setSessionId(sessionId).setSequence(mutations.incrementAndGet()).build();
+    return retries.run(
+        VolumesGrpc.getMutateMethod().getFullMethodName(),
+        true,
+        options -> attempt(request, options));
+  }
+
+  private MutateResponse attempt(MutateRequest request, CallOptions options) {
+    try {
+      MutateResponse response = transport.call(VolumesGrpc.getMutateMethod(), request, options);
+      retries.listener.mutated(request, response.getLogIndex());
+      return response;
+    } catch (StatusRuntimeException e) {
+      if (SessionRetries.isUndecided(StatusMapper.of(e, true).code())) {
+        retries.listener.mutated(request, 0);
+      }
+      throw e;
+    }
+  }
+
+  public Attributes attributes(long inode) {
+    return call(VolumesGrpc.getGetAttributesMethod(), about(inode)).getAttributes();
+  }
+
+  public List<Xattr> xattrs(long inode) {
+    return call(VolumesGrpc.getGetXattrsMethod(), about(inode)).getXattrsList();
+  }
+
+  private GetAttributesRequest about(long inode) {
+    return GetAttributesRequest.newBuilder().setSessionId(sessionId).setInode(inode).build();
+  }
+
+  /** Null if there is no such name. */
+  public @Nullable Attributes lookup(long directory, ByteString name) {
+    LookupRequest request =
+        LookupRequest.newBuilder()
+            .setSessionId(sessionId)
+            .setParent(directory)
+            .setName(name)
+            .build();
+    return ifPresent(() -> call(VolumesGrpc.getLookupMethod(), request).getAttributes());
+  }
+
+  /** The entries that follow a name, in order. */
+  public ReadDirectoryResponse list(long directory, ByteString after, int limit) {
+    ReadDirectoryRequest.Builder request =
+        ReadDirectoryRequest.newBuilder().setSessionId(sessionId);
+    request.setInode(directory).setAfterName(after).setLimit(limit);
+    return call(VolumesGrpc.getReadDirectoryMethod(), request.build());
+  }
+
+  /** The next hole or data at or after an offset; the file's size if there is none. */
+  public long seek(long inode, long offset, boolean wantsHole) {
+    SeekRequest.Builder request =
+        SeekRequest.newBuilder().setSessionId(sessionId).setInode(inode).setHole(wantsHole);
+    SeekResponse response = SeekResponse.newBuilder().setOffset(offset).setMore(true).build();
+    while (response.getMore()) {
+      response = call(VolumesGrpc.getSeekMethod(), request.setOffset(response.getOffset()).build());
+    }
+    return response.getOffset();
+  }
+
+  /** The result of a read; null if it fails with NO_ENTRY. */
+  public static <T> @Nullable T ifPresent(Supplier<T> read) {
+    try {
+      return read.get();
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.NO_ENTRY) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  /** A command makes one attempt: it has nothing left to commit, and the session expires anyway. */
+  void closeSession() {
+    var method = VolumesGrpc.getCloseSessionMethod();
+    CloseSessionRequest request = CloseSessionRequest.newBuilder().setSessionId(sessionId).build();
+    var unused =
+        retries.mode == SessionRetries.Mode.WAIT
+            ? call(method, request)
+            : once(method, request, CallOptions.DEFAULT);
+  }
+}
