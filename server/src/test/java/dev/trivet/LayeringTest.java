@@ -83,7 +83,7 @@ final class LayeringTest {
   static final ArchRule stateIsDeterministic =
       noClasses()
           .that()
-          .resideInAPackage("dev.trivet.state..")
+          .resideInAnyPackage("dev.trivet.state..", "dev.trivet.posix")
           .should()
           .dependOnClassesThat()
           .haveNameMatching(

@@ -3,9 +3,13 @@ package dev.trivet.mount;
 import static dev.trivet.mount.TestMount.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.errors.Effect;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.FileModel.Node;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileTypes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.Rename;
@@ -159,7 +163,7 @@ final class CrashProgram {
       if (target != null) {
         model.flushed(moved);
         model.changed(target);
-        if (flags == RenameChange.EXCHANGE) {
+        if (flags == NameRules.EXCHANGE) {
           from.directory().children.put(from.name(), target);
         } else {
           target.names--;
@@ -175,11 +179,11 @@ final class CrashProgram {
       return false;
     }
     if (target == null) {
-      return flags != RenameChange.EXCHANGE;
+      return flags != NameRules.EXCHANGE;
     }
     return switch (flags) {
-      case RenameChange.NO_REPLACE -> false;
-      case RenameChange.EXCHANGE -> !target.contains(from.directory());
+      case NameRules.NO_REPLACE -> false;
+      case NameRules.EXCHANGE -> !target.contains(from.directory());
       default ->
           target.equals(moved)
               || (target.isDirectory() == moved.isDirectory() && target.children.isEmpty());
@@ -282,12 +286,17 @@ final class CrashProgram {
     return SetAttributes.newBuilder().setInode(node.inode);
   }
 
-  /** A TrivetException passes through: it means that the mount has crashed. */
+  /** Any error but a rejection passes through: it means that the mount has crashed. */
   private static void assertRejected(Runnable call) {
     try {
       call.run();
     } catch (ErrnoException _) {
       return;
+    } catch (TrivetException e) {
+      if (e.code().effect() == Effect.REJECTED || e.code() == ErrorCode.NOT_PERMITTED) {
+        return;
+      }
+      throw e;
     }
     throw new AssertionError("an invalid call succeeded");
   }

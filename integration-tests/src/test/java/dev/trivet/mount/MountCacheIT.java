@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.mount.posix.FileTypes;
@@ -92,7 +93,8 @@ final class MountCacheIT extends InProcessMounts {
     IntStream.range(0, 600)
         .filter(i -> i != 99)
         .forEach(i -> mount.state.names().unlink(directory, name("f" + i)));
-    assertFails(Errno.ENOTEMPTY, () -> mount.state.names().removeDirectory(ROOT, name("d")));
+    assertFails(
+        ErrorCode.DIRECTORY_NOT_EMPTY, () -> mount.state.names().removeDirectory(ROOT, name("d")));
     mount.state.names().unlink(directory, name("f99"));
     mount.state.names().removeDirectory(ROOT, name("d"));
 

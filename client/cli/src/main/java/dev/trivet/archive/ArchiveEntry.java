@@ -3,6 +3,7 @@ package dev.trivet.archive;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;
 import java.util.List;
@@ -16,15 +17,6 @@ import java.util.List;
  */
 record ArchiveEntry(
     String path, Attributes attributes, String hardLink, List<Xattr> xattrs, List<Range> data) {
-  static final int TYPE_BITS = 0170000;
-  static final int PERMISSION_BITS = 07777;
-  static final int SOCKET = 0140000;
-  static final int SYMBOLIC_LINK = 0120000;
-  static final int REGULAR = 0100000;
-  static final int BLOCK_DEVICE = 0060000;
-  static final int DIRECTORY = 0040000;
-  static final int CHARACTER_DEVICE = 0020000;
-  static final int FIFO = 0010000;
 
   record Range(long offset, long length) {
     long end() {
@@ -37,7 +29,7 @@ record ArchiveEntry(
   }
 
   static int type(Attributes attributes) {
-    return attributes.getMode() & TYPE_BITS;
+    return attributes.getMode() & Modes.TYPE_BITS;
   }
 
   static ByteString bytes(String path) {

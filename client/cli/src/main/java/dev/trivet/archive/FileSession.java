@@ -13,6 +13,7 @@ import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.OpenSessionRequest;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * change, and throw {@link TrivetException}. Confined to one thread; another renews the session.
  */
 public final class FileSession implements AutoCloseable {
-  public static final long ROOT = 1;
+  public static final long ROOT = InodeRules.ROOT;
 
   private static final Duration TTL = Duration.ofSeconds(30);
 
@@ -44,7 +45,8 @@ public final class FileSession implements AutoCloseable {
 
   private FileSession(Channel channel, SessionGrant grant) {
     SessionClock clock = grant.newClock(System::nanoTime, Duration.ZERO);
-    SessionRetries retries = new SessionRetries(clock, SessionRetries.Mode.FAIL, SessionListener.NONE, System::nanoTime);
+    SessionRetries retries =
+        new SessionRetries(clock, SessionRetries.Mode.FAIL, SessionListener.NONE, System::nanoTime);
     this.channel = channel;
     this.session = new ClientSession(channel, grant, SessionTransport.of(channel), retries);
     this.calls = session.calls();
@@ -74,10 +76,13 @@ public final class FileSession implements AutoCloseable {
     OpenSessionRequest request = SessionGrant.request(volume, holder, TTL).build();
     SessionGrant grant;
     try {
-      grant = SessionGrant.open(client.channel(), request, SessionRetries.PATIENCE, System::nanoTime);
+      grant =
+          SessionGrant.open(client.channel(), request, SessionRetries.PATIENCE, System::nanoTime);
     } catch (TrivetException e) {
       // No file has changed, and a session that was opened nonetheless expires.
-      throw e.code().effect() == Effect.UNKNOWN ? ErrorCode.UNREACHABLE.exception("no node responded: " + e.getMessage(), e) : e;
+      throw e.code().effect() == Effect.UNKNOWN
+          ? ErrorCode.UNREACHABLE.exception("no node responded: " + e.getMessage(), e)
+          : e;
     }
     FileSession files = new FileSession(client.channel(), grant);
     files.session.start();
@@ -109,8 +114,12 @@ public final class FileSession implements AutoCloseable {
   ByteString read(long inode, long offset, long length) {
     ReadFileRequest.Builder request = ReadFileRequest.newBuilder().setSessionId(calls.sessionId());
     request.setInode(inode).setOffset(offset).setLength(length);
-    return calls.retry("ReadFile", options -> {
-          var responses = ClientCalls.blockingV2ServerStreamingCall(channel, VolumesGrpc.getReadFileMethod(), options, request.build());
+    return calls.retry(
+        "ReadFile",
+        options -> {
+          var responses =
+              ClientCalls.blockingV2ServerStreamingCall(
+                  channel, VolumesGrpc.getReadFileMethod(), options, request.build());
           ByteString bytes = ByteString.EMPTY;
           for (var next = responses.read(); next != null; next = responses.read()) {
             bytes = bytes.concat(next.getData());
@@ -120,11 +129,18 @@ public final class FileSession implements AutoCloseable {
   }
 
   WriteExtentResponse upload(ByteString bytes) {
-    return calls.retry("WriteExtent", options -> ExtentUpload.send(channel, options, calls.sessionId(), bytes.asReadOnlyByteBufferList()));
+    return calls.retry(
+        "WriteExtent",
+        options ->
+            ExtentUpload.send(
+                channel, options, calls.sessionId(), bytes.asReadOnlyByteBufferList()));
   }
 
   MutateResponse mutate(List<Operation> operations, long uploadBeganMillis) {
-    return calls.mutate(MutateRequest.newBuilder().addAllOperations(operations).setUploadBeganMillis(uploadBeganMillis));
+    return calls.mutate(
+        MutateRequest.newBuilder()
+            .addAllOperations(operations)
+            .setUploadBeganMillis(uploadBeganMillis));
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;
 import java.io.Closeable;
@@ -61,7 +62,7 @@ final class TarReader implements Closeable {
       }
       ArchiveEntry entry = convert(header, tar.paxRecords());
       position = 0;
-      size = entry.type() == ArchiveEntry.REGULAR ? entry.attributes().getSizeBytes() : 0;
+      size = entry.type() == Modes.REGULAR ? entry.attributes().getSizeBytes() : 0;
       return entry;
     } catch (IOException | IllegalArgumentException | ArithmeticException e) {
       throw unreadable(e);
@@ -139,7 +140,7 @@ final class TarReader implements Closeable {
     FileTime accessed = header.getLastAccessTime();
     Attributes.Builder attributes =
         Attributes.newBuilder()
-            .setMode(type | (header.getMode() & ArchiveEntry.PERMISSION_BITS))
+            .setMode(type | (header.getMode() & Modes.PERMISSION_BITS))
             .setUid(id(header.getLongUserId(), "user id"))
             .setGid(id(header.getLongGroupId(), "group id"))
             .setModifyTimeNanos(modified)
@@ -152,15 +153,15 @@ final class TarReader implements Closeable {
       return new ArchiveEntry(lastPath, attributes.build(), link, List.of(), data);
     }
     switch (type) {
-      case ArchiveEntry.REGULAR -> {
+      case Modes.REGULAR -> {
         attributes.setSizeBytes(
             omitsHoles
                 ? Long.parseLong(pax.getOrDefault(PaxRecords.SPARSE_SIZE, ""))
                 : header.getRealSize());
         data = omitsHoles ? tar.readSparseMap(attributes.getSizeBytes()) : data(header);
       }
-      case ArchiveEntry.SYMBOLIC_LINK -> attributes.setSymlinkTarget(ArchiveEntry.bytes(link));
-      case ArchiveEntry.BLOCK_DEVICE, ArchiveEntry.CHARACTER_DEVICE -> {
+      case Modes.SYMBOLIC_LINK -> attributes.setSymlinkTarget(ArchiveEntry.bytes(link));
+      case Modes.BLOCK_DEVICE, Modes.CHARACTER_DEVICE -> {
         long major = within(header.getDevMajor(), 12, "major device number");
         long minor = within(header.getDevMinor(), 20, "minor device number");
         attributes.setDevice((int) ((minor & 0xff) | (major << 8) | ((minor & ~0xffL) << 12)));
@@ -177,12 +178,12 @@ final class TarReader implements Closeable {
           TarConstants.LF_CONTIG,
           TarConstants.LF_GNUTYPE_SPARSE,
           TarConstants.LF_LINK ->
-          header.isDirectory() ? ArchiveEntry.DIRECTORY : ArchiveEntry.REGULAR;
-      case TarConstants.LF_DIR -> ArchiveEntry.DIRECTORY;
-      case TarConstants.LF_SYMLINK -> ArchiveEntry.SYMBOLIC_LINK;
-      case TarConstants.LF_CHR -> ArchiveEntry.CHARACTER_DEVICE;
-      case TarConstants.LF_BLK -> ArchiveEntry.BLOCK_DEVICE;
-      case TarConstants.LF_FIFO -> ArchiveEntry.FIFO;
+          header.isDirectory() ? Modes.DIRECTORY : Modes.REGULAR;
+      case TarConstants.LF_DIR -> Modes.DIRECTORY;
+      case TarConstants.LF_SYMLINK -> Modes.SYMBOLIC_LINK;
+      case TarConstants.LF_CHR -> Modes.CHARACTER_DEVICE;
+      case TarConstants.LF_BLK -> Modes.BLOCK_DEVICE;
+      case TarConstants.LF_FIFO -> Modes.FIFO;
       default ->
           throw new IOException(
               "entries of type %s, as in incremental or multi-volume archives, are not supported"

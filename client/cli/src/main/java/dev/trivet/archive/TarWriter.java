@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;
 import java.io.IOException;
@@ -86,18 +87,18 @@ final class TarWriter {
       return TarConstants.LF_LINK;
     }
     return switch (entry.type()) {
-      case ArchiveEntry.DIRECTORY -> TarConstants.LF_DIR;
-      case ArchiveEntry.SYMBOLIC_LINK -> TarConstants.LF_SYMLINK;
-      case ArchiveEntry.CHARACTER_DEVICE -> TarConstants.LF_CHR;
-      case ArchiveEntry.BLOCK_DEVICE -> TarConstants.LF_BLK;
-      case ArchiveEntry.FIFO -> TarConstants.LF_FIFO;
+      case Modes.DIRECTORY -> TarConstants.LF_DIR;
+      case Modes.SYMBOLIC_LINK -> TarConstants.LF_SYMLINK;
+      case Modes.CHARACTER_DEVICE -> TarConstants.LF_CHR;
+      case Modes.BLOCK_DEVICE -> TarConstants.LF_BLK;
+      case Modes.FIFO -> TarConstants.LF_FIFO;
       default -> TarConstants.LF_NORMAL;
     };
   }
 
   private static TarArchiveEntry header(String name, byte kind, Attributes attributes) {
     TarArchiveEntry header = new TarArchiveEntry(name, kind);
-    header.setMode(attributes.getMode() & ArchiveEntry.PERMISSION_BITS);
+    header.setMode(attributes.getMode() & Modes.PERMISSION_BITS);
     header.setUserId(Integer.toUnsignedLong(attributes.getUid()));
     header.setGroupId(Integer.toUnsignedLong(attributes.getGid()));
     header.setModTime(Math.max(0, attributes.getModifyTimeNanos() / 1_000_000));

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.cli.ArchiveSummary;
 import dev.trivet.proto.files.Attributes;
@@ -77,11 +78,11 @@ public final class VolumeExport {
       String path = open.getFirst().path + entry.getName().toString(ISO_8859_1);
       Attributes attributes = entry.getAttributes();
       switch (ArchiveEntry.type(attributes)) {
-        case ArchiveEntry.DIRECTORY -> {
+        case Modes.DIRECTORY -> {
           write(path + "/", attributes);
           open.push(new Listing(path + "/", attributes.getInode()));
         }
-        case ArchiveEntry.SOCKET ->
+        case Modes.SOCKET ->
             warnings.accept("the socket " + ArchiveEntry.quoted(path) + " is left out");
         default -> write(path, attributes);
       }
@@ -94,7 +95,7 @@ public final class VolumeExport {
     try {
       String first = earlierPath(path, attributes);
       boolean hasXattrs = first.isEmpty() && attributes.getXattrBytes() > 0;
-      boolean hasData = first.isEmpty() && ArchiveEntry.type(attributes) == ArchiveEntry.REGULAR;
+      boolean hasData = first.isEmpty() && ArchiveEntry.type(attributes) == Modes.REGULAR;
       tar.write(
           new ArchiveEntry(
               path,
@@ -112,7 +113,7 @@ public final class VolumeExport {
 
   /** The path under which this file was written before; empty if it was not. */
   private String earlierPath(String path, Attributes attributes) {
-    if (attributes.getLinks() < 2 || ArchiveEntry.type(attributes) == ArchiveEntry.DIRECTORY) {
+    if (attributes.getLinks() < 2 || ArchiveEntry.type(attributes) == Modes.DIRECTORY) {
       return "";
     }
     Linked known = linked.remove(attributes.getInode());

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.ArchiveSummary;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
@@ -35,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeImport {
   private static final int CACHED_NAMES = 50_000;
   private static final int EXPECTED_NAMES = 5_000_000;
-  private static final int MAX_NAME_BYTES = 255;
   private static final int MAX_PATH_BYTES = 64 << 10;
 
   private final FileSession session;
@@ -55,7 +56,7 @@ public final class VolumeImport {
 
     Node(long inode, Attributes attributes) {
       this.inode = inode;
-      this.isDirectory = ArchiveEntry.type(attributes) == ArchiveEntry.DIRECTORY;
+      this.isDirectory = ArchiveEntry.type(attributes) == Modes.DIRECTORY;
       this.modifyTimeNanos = attributes.getModifyTimeNanos();
     }
   }
@@ -143,7 +144,7 @@ public final class VolumeImport {
       if (strippedComponents == 0 || !names(entry, entry.path()).isEmpty()) {
         add(entry);
         summary.setEntries(summary.getEntries() + 1);
-      } else if (entry.type() != ArchiveEntry.DIRECTORY) {
+      } else if (entry.type() != Modes.DIRECTORY) {
         tar.discard(entry);
         skippedFiles++;
         skipped = ArchiveEntry.quoted(entry.path());
@@ -166,7 +167,7 @@ public final class VolumeImport {
 
   private void add(ArchiveEntry entry) {
     List<String> names = names(entry, entry.path());
-    boolean isDirectory = entry.hardLink().isEmpty() && entry.type() == ArchiveEntry.DIRECTORY;
+    boolean isDirectory = entry.hardLink().isEmpty() && entry.type() == Modes.DIRECTORY;
     if (names.isEmpty()) {
       if (!isDirectory) {
         throw rejected(entry, "the root must be a directory");
@@ -213,8 +214,9 @@ public final class VolumeImport {
       if (name.equals("..")) {
         throw rejected(entry, "a path must not contain '..'");
       }
-      if (name.length() > MAX_NAME_BYTES || name.contains("\0")) {
-        throw rejected(entry, "a name has at most " + MAX_NAME_BYTES + " bytes, and no zero byte");
+      if (name.length() > FileLimits.MAX_NAME_BYTES || name.contains("\0")) {
+        throw rejected(
+            entry, "a name has at most " + FileLimits.MAX_NAME_BYTES + " bytes, and no zero byte");
       }
       if (!name.isEmpty() && toStrip > 0) {
         toStrip--;
@@ -233,7 +235,7 @@ public final class VolumeImport {
       if (child == null) {
         Attributes implied =
             Attributes.newBuilder()
-                .setMode(ArchiveEntry.DIRECTORY | 0755)
+                .setMode(Modes.DIRECTORY | 0755)
                 .setModifyTimeNanos(entry.attributes().getModifyTimeNanos())
                 .build();
         child = create(directory, name, implied, List.of());
@@ -334,12 +336,12 @@ public final class VolumeImport {
     SetAttributes.Builder set =
         SetAttributes.newBuilder()
             .setInode(node.inode)
-            .setMode(attributes.getMode() & ArchiveEntry.PERMISSION_BITS)
+            .setMode(attributes.getMode() & Modes.PERMISSION_BITS)
             .setUid(attributes.getUid())
             .setGid(attributes.getGid())
             .setAccessTimeNanos(attributes.getAccessTimeNanos())
             .setModifyTimeNanos(attributes.getModifyTimeNanos());
-    if (ArchiveEntry.type(attributes) == ArchiveEntry.REGULAR) {
+    if (ArchiveEntry.type(attributes) == Modes.REGULAR) {
       set.setSizeBytes(attributes.getSizeBytes());
     }
     Operation.Builder operation = Operation.newBuilder().setSetAttributes(set);

@@ -1,6 +1,7 @@
 package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.InodeRecord;
 import java.util.ArrayDeque;
@@ -13,12 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param parent null for the root
  */
 record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record) {
-  private static final int TYPE_BITS = 0170000;
-  private static final int PERMISSION_BITS = 07777;
-  private static final int SYMBOLIC_LINK = 0120000;
-  private static final int REGULAR = 0100000;
-  private static final int DIRECTORY = 0040000;
-
   Attributes attributes() {
     return record.getAttributes();
   }
@@ -28,7 +23,7 @@ record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record
   }
 
   int permissions() {
-    return attributes().getMode() & PERMISSION_BITS;
+    return attributes().getMode() & Modes.PERMISSION_BITS;
   }
 
   boolean isDirectory() {
@@ -36,15 +31,15 @@ record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record
   }
 
   static boolean isDirectory(Attributes attributes) {
-    return (attributes.getMode() & TYPE_BITS) == DIRECTORY;
+    return Modes.isDirectory(attributes);
   }
 
   boolean isRegular() {
-    return (attributes().getMode() & TYPE_BITS) == REGULAR;
+    return Modes.isRegular(attributes());
   }
 
   boolean isSymbolicLink() {
-    return (attributes().getMode() & TYPE_BITS) == SYMBOLIC_LINK;
+    return (attributes().getMode() & Modes.TYPE_BITS) == Modes.SYMBOLIC_LINK;
   }
 
   /** From the volume's root, as it is shown in messages. */

@@ -2,6 +2,7 @@ package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Xattr;
@@ -25,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * {@code SavedVolumes} writes. Not thread-safe.
  */
 final class SavedVolume {
-  private static final long ROOT = 1;
-
   /** Receives the names of a walk. {@code S} is what it needs to know about a directory. */
   interface Visitor<S> {
     /** Returns null unless the file is a directory that is to be entered. */
@@ -64,7 +63,7 @@ final class SavedVolume {
   }
 
   SavedFile root() {
-    InodeRecord root = inode(ROOT);
+    InodeRecord root = inode(InodeRules.ROOT);
     if (root == null) {
       throw ErrorCode.REPOSITORY_DAMAGED.exception("the backup's volume has no root directory");
     }
@@ -118,7 +117,7 @@ final class SavedVolume {
           "the backup has an invalid name in the directory " + directory.path());
     }
     long number = ChunkReader.number(entry.getValue());
-    InodeRecord inode = number == ROOT ? null : inode(number);
+    InodeRecord inode = number == InodeRules.ROOT ? null : inode(number);
     if (inode == null
         || (SavedFile.isDirectory(inode.getAttributes())
             && inode.getParent() != directory.inode())) {

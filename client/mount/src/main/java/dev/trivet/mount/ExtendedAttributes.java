@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
-import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.PosixAcl;
 import dev.trivet.mount.posix.Privileges;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.SetXattr;
 import dev.trivet.xattr.Xattrs;
@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe, provided that one inode has one change at a time, which the kernel ensures.
  */
 final class ExtendedAttributes {
-
   private final MetadataCache cache;
   private final Changes changes;
   private final OpenFiles files;
@@ -90,7 +89,7 @@ final class ExtendedAttributes {
         each -> {
           each.setChangeTimeNanos(now);
           if (change.hasMode()) {
-            each.setMode((each.getMode() & FileTypes.TYPE_BITS) | change.getMode());
+            Modes.setPermissions(each, change.getMode());
           }
         });
     return after;

@@ -1,12 +1,10 @@
 package dev.trivet.mount;
 
-import dev.trivet.errors.Errno;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
-import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.SetAttributes;
@@ -20,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * then served from the cache alone, as if it had come first. Thread-safe.
  */
 final class InodeAttributes {
-
   private final MetadataCache cache;
   private final Changes changes;
   private final OpenFiles files;
@@ -55,9 +52,7 @@ final class InodeAttributes {
   /** Null if earlier writes have to be uploaded first. */
   private @Nullable Attributes trySet(SetAttributes requested) {
     Inode inode = cache.inode(requested.getInode());
-    if (requested.hasSizeBytes()) {
-      requireResizable(inode, requested.getSizeBytes());
-    }
+    InodeRules.requireChangeable(inode.attributes(), requested);
     PosixAcl acl = requested.hasMode() ? xattrs.accessAcl(inode) : null;
     long now = changes.now();
     SetAttributes change = withExplicitTimes(requested, now);
@@ -70,7 +65,7 @@ final class InodeAttributes {
     if (acl != null && acl.permissions() != (change.getMode() & 0777)) {
       xattrs.changeMode(inode, acl, change.getMode());
     }
-    inode.update(each -> apply(change, each, now));
+    inode.update(each -> InodeRules.change(each, change, now));
     Operation.Builder operation = Operation.newBuilder().setSetAttributes(change);
     if (inode.isRemoved() && !files.isOpen(inode)) {
       return inode.visibleAttributes();
@@ -87,15 +82,6 @@ final class InodeAttributes {
     return file.flush().state() == Future.State.SUCCESS;
   }
 
-  private static void requireResizable(Inode inode, long size) {
-    if (!FileTypes.isRegular(inode.attributes())) {
-      throw new ErrnoException(inode.isDirectory() ? Errno.EISDIR : Errno.EINVAL);
-    }
-    if (size < 0 || size > FileTypes.MAX_FILE_BYTES) {
-      throw new ErrnoException(Errno.EFBIG);
-    }
-  }
-
   /** So that a cluster below feature level 2 stores the same times as the cache. */
   private static SetAttributes withExplicitTimes(SetAttributes change, long now) {
     SetAttributes.Builder explicit = change.toBuilder().clearAccessTimeNow().clearModifyTimeNow();
@@ -106,25 +92,5 @@ final class InodeAttributes {
       explicit.setModifyTimeNanos(now);
     }
     return explicit.build();
-  }
-
-  /** All but the size. */
-  private static void apply(SetAttributes change, Attributes.Builder attributes, long now) {
-    if (change.hasMode()) {
-      attributes.setMode((attributes.getMode() & FileTypes.TYPE_BITS) | change.getMode());
-    }
-    if (change.hasUid()) {
-      attributes.setUid(change.getUid());
-    }
-    if (change.hasGid()) {
-      attributes.setGid(change.getGid());
-    }
-    if (change.hasAccessTimeNanos()) {
-      attributes.setAccessTimeNanos(change.getAccessTimeNanos());
-    }
-    if (change.hasModifyTimeNanos()) {
-      attributes.setModifyTimeNanos(change.getModifyTimeNanos());
-    }
-    attributes.setChangeTimeNanos(now);
   }
 }

@@ -2,11 +2,13 @@ package dev.trivet.mount;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
+import dev.trivet.mount.cache.CachedTree;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.posix.FileTypes;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
@@ -19,15 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Looks up, creates and removes names.
  *
- * <p>Each change repeats the checks and the effects of the cluster's state machine, because the
- * program gets its result before the cluster has seen it. Thread-safe, provided that one directory
- * has one change at a time, which the kernel ensures.
+ * <p>Each change applies the rules and repeats the effects of the cluster's state machine, because
+ * the program gets its result before the cluster has seen it. Thread-safe, provided that one
+ * directory has one change at a time, which the kernel ensures.
  */
 final class Namespace {
-  private static final int MAX_NAME_BYTES = 255;
-  private static final int MAX_SYMLINK_BYTES = 4095;
-  private static final int MAX_LINKS = 65_000;
-
   private final MetadataCache cache;
   private final Changes changes;
   private final OpenFiles files;
@@ -53,9 +51,7 @@ final class Namespace {
 
   /** Creates a file of any type. An unnamed one is open, and needs an {@link OpenFiles#close}. */
   Attributes make(MakeNode node) {
-    if (node.getSymlinkTarget().size() > MAX_SYMLINK_BYTES) {
-      throw new ErrnoException(Errno.ENAMETOOLONG);
-    }
+    InodeRules.requireCreatable(node);
     if (node.getUnnamed()) {
       changes.requireExtended();
     }
@@ -89,7 +85,7 @@ final class Namespace {
     long now = changes.now();
     Operation.Builder operation =
         Operation.newBuilder().setMakeNode(node.toBuilder().setInode(number));
-    Attributes made = FileTypes.newInode(node, parent.attributes(), number, now);
+    Attributes made = InodeRules.newInode(node, parent.attributes(), number, now);
     long sequence = changes.record(operation, now);
     if (node.getUnnamed()) {
       Inode inode = cache.add(made);
@@ -149,19 +145,12 @@ final class Namespace {
   }
 
   private Attributes applyLink(Link link) {
+    NameRules.requireValid(link.getName());
     Inode parent = requireAbsent(link.getParent(), link.getName());
     Inode inode = cache.inode(link.getInode());
-    if (inode.isDirectory()) {
-      throw new ErrnoException(Errno.EPERM);
-    }
     OpenFile file = files.find(inode.number());
     boolean isUnnamed = file != null && file.isLinkable && file.handles > 0;
-    if (inode.isRemoved() && !isUnnamed) {
-      throw new ErrnoException(Errno.ENOENT);
-    }
-    if (inode.attributes().getLinks() >= MAX_LINKS) {
-      throw new ErrnoException(Errno.EMLINK);
-    }
+    NameRules.requireLinkable(inode.attributes(), isUnnamed);
     long now = changes.now();
     if (file != null) {
       file.isLinkable = false;
@@ -186,7 +175,7 @@ final class Namespace {
 
   private long remove(Inode parent, ByteString name, boolean isDirectory) {
     Inode inode = require(parent, name);
-    requireRemovable(inode, isDirectory);
+    NameRules.requireRemovable(new CachedTree(cache), inode.number(), isDirectory);
     Operation.Builder operation = Operation.newBuilder();
     if (isDirectory) {
       operation.getRemoveDirectoryBuilder().setParent(parent.number()).setName(name);
@@ -221,8 +210,7 @@ final class Namespace {
     if (replacing != null) {
       Futures.join(replacing.flush());
     }
-    List<Inode> moved =
-        rename.getFlags() == RenameChange.EXCHANGE ? involved : involved.subList(0, 1);
+    List<Inode> moved = rename.getFlags() == NameRules.EXCHANGE ? involved : involved.subList(0, 1);
     files.awaitClosed(
         inode -> moved.stream().anyMatch(each -> each.isDirectory() || each.number() == inode));
     changes.accept(() -> new RenameChange(this, cache, changes, files, rename).apply());
@@ -231,9 +219,7 @@ final class Namespace {
   // The methods below must be called inside a run of the cache.
 
   @Nullable Inode find(Inode parent, ByteString name) {
-    if (name.size() > MAX_NAME_BYTES) {
-      throw new ErrnoException(Errno.ENAMETOOLONG);
-    }
+    NameRules.requireLength(name);
     return cache.find(parent, name);
   }
 
@@ -260,15 +246,6 @@ final class Namespace {
       throw new ErrnoException(Errno.ENOENT);
     }
     return parent;
-  }
-
-  void requireRemovable(Inode inode, boolean mustBeDirectory) {
-    if (inode.isDirectory() != mustBeDirectory) {
-      throw new ErrnoException(mustBeDirectory ? Errno.ENOTDIR : Errno.EISDIR);
-    }
-    if (mustBeDirectory && !cache.isEmpty(inode)) {
-      throw new ErrnoException(Errno.ENOTEMPTY);
-    }
   }
 
   /** Sets or removes a name, and the times of its directory. */

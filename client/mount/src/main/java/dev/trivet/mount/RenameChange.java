@@ -1,19 +1,16 @@
 package dev.trivet.mount;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.mount.cache.CachedTree;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.posix.FileTypes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Rename;
-import org.jspecify.annotations.Nullable;
 
 /** One rename or renameat2. Created and applied inside {@link Changes#accept}. */
 final class RenameChange {
-  static final int NO_REPLACE = 1;
-  static final int EXCHANGE = 2;
-
   private final Namespace names;
   private final MetadataCache cache;
   private final Changes changes;
@@ -37,11 +34,15 @@ final class RenameChange {
   boolean apply() {
     Inode moved = names.require(from, rename.getOldName());
     Inode target = names.find(to, rename.getNewName());
-    check(moved, target);
-    if (target != null && target.number() == moved.number()) {
+    NameRules.requireValid(rename);
+    if (to.isRemoved()) {
+      throw new ErrnoException(Errno.ENOENT);
+    }
+    long replaced = target == null ? 0 : target.number();
+    if (!NameRules.checkRename(new CachedTree(cache), rename, moved.number(), replaced)) {
       return false;
     }
-    boolean isExchange = rename.getFlags() == EXCHANGE;
+    boolean isExchange = rename.getFlags() == NameRules.EXCHANGE;
     long now = changes.now();
     boolean keepOpen = target != null && !isExchange && files.isOpen(target);
     long sequence =
@@ -59,39 +60,6 @@ final class RenameChange {
       }
     }
     return true;
-  }
-
-  private void check(Inode moved, @Nullable Inode target) {
-    int flags = rename.getFlags();
-    if (flags < 0 || flags > EXCHANGE) {
-      throw new ErrnoException(Errno.EINVAL);
-    }
-    if (to.isRemoved() || (target == null && flags == EXCHANGE)) {
-      throw new ErrnoException(Errno.ENOENT);
-    }
-    if (target != null && flags == NO_REPLACE) {
-      throw new ErrnoException(Errno.EEXIST);
-    }
-    requireNotBelow(moved, to);
-    if (target == null || target.number() == moved.number()) {
-      return;
-    }
-    if (flags == EXCHANGE) {
-      requireNotBelow(target, from);
-    } else {
-      names.requireRemovable(target, moved.isDirectory());
-    }
-  }
-
-  private void requireNotBelow(Inode moved, Inode newParent) {
-    if (!moved.isDirectory() || from.number() == to.number()) {
-      return;
-    }
-    for (Inode at = newParent; at.number() != FileTypes.ROOT; at = cache.inode(cache.parent(at))) {
-      if (at.number() == moved.number()) {
-        throw new ErrnoException(Errno.EINVAL);
-      }
-    }
   }
 
   private static void move(Inode inode, Inode oldParent, Inode newParent, long now) {

@@ -13,6 +13,7 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.space.Allowance;
 import dev.trivet.mount.space.ReportedSpace;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -41,9 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 final class VolumeSpace {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeSpace.class);
-
-  /** What each inode counts in the quota, in addition to its bytes. */
-  private static final long INODE_BYTES = 512;
 
   /** Shown as free when there is no quota and the nodes do not report their disks. */
   private static final long UNKNOWN_FREE_BYTES = 1L << 50;
@@ -175,12 +173,12 @@ final class VolumeSpace {
   OperationResult copy(OpenFile target, CopyRange range) {
     Supplier<OperationResult> change =
         () -> target.propose(Operation.newBuilder().setCopyRange(range), null);
-    return admit(range.getLength(), INODE_BYTES, change, _ -> change.get());
+    return admit(range.getLength(), FileLimits.INODE_BYTES, change, _ -> change.get());
   }
 
   /** Runs a change that creates an inode with this many bytes of extended attributes. */
   Attributes create(int xattrBytes, Supplier<Attributes> change) {
-    return add(INODE_BYTES + xattrBytes, change);
+    return add(FileLimits.INODE_BYTES + xattrBytes, change);
   }
 
   /** Runs a change that takes exactly this much of the quota. */
@@ -196,7 +194,7 @@ final class VolumeSpace {
 
   /** Runs a change that adds a name, which takes disk space but no quota. */
   Attributes addName(Supplier<Attributes> change) {
-    return admit(0, INODE_BYTES, change, _ -> change.get());
+    return admit(0, FileLimits.INODE_BYTES, change, _ -> change.get());
   }
 
   /** An operation that may not fit in the quota, run while nothing is left to write back. */
@@ -324,7 +322,8 @@ final class VolumeSpace {
     long quotaMark = quota.mark();
     long diskMark = disks.mark();
     // Any entry in the journal may create an inode.
-    long unstored = files.uncommittedBytes() + changes.uncommittedEntries() * INODE_BYTES;
+    long unstored =
+        files.uncommittedBytes() + changes.uncommittedEntries() * FileLimits.INODE_BYTES;
     VolumeResponse response = request.get();
     VolumeRecord record = response.getVolume();
     changes.setDurability(record.getDurability());
@@ -343,6 +342,6 @@ final class VolumeSpace {
   }
 
   private static long usedBytes(VolumeRecord record) {
-    return record.getUsedBytes() + record.getInodeCount() * INODE_BYTES;
+    return record.getUsedBytes() + record.getInodeCount() * FileLimits.INODE_BYTES;
   }
 }

@@ -3,6 +3,7 @@ package dev.trivet.api.monitor;
 import dev.trivet.api.metrics.RequestMetrics;
 import dev.trivet.api.metrics.Traffic;
 import dev.trivet.metrics.MetricsPage;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.ObjectQueries;
@@ -18,9 +19,6 @@ import java.util.stream.DoubleStream;
  */
 final class StorageMetrics {
   private static final int MAX_BUCKETS = 10_000;
-
-  /** What an inode counts against a volume's quota. */
-  private static final long INODE_BYTES = 512;
 
   private final RequestMetrics requests;
 
@@ -115,7 +113,7 @@ final class StorageMetrics {
   }
 
   private static long usedBytes(VolumeRecord volume) {
-    return volume.getUsedBytes() + INODE_BYTES * volume.getInodeCount();
+    return FileLimits.countedBytes(volume.getUsedBytes(), volume.getInodeCount());
   }
 
   private static long usedBytes(BucketRecord bucket) {

@@ -3,6 +3,8 @@ package dev.trivet.api.scrub;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.Slice;
@@ -24,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param remark what follows it; may be empty
  */
 record VolumeTree(Rows rows, long volume, String name, String remark) {
-  private static final long ROOT = 1;
-  private static final int TYPE_BITS = 0170000;
-  private static final int DIRECTORY = 0040000;
-  private static final int REGULAR = 0100000;
   private static final int PAGE = 64;
 
   private static final class Directory {
@@ -85,7 +83,9 @@ record VolumeTree(Rows rows, long volume, String name, String remark) {
     StringBuilder path = new StringBuilder();
     Deque<Directory> open = new ArrayDeque<>();
     try {
-      open.push(new Directory(VolumeQueries.attributes(rows, volume, ROOT), ROOT, 0));
+      open.push(
+          new Directory(
+              VolumeQueries.attributes(rows, volume, InodeRules.ROOT), InodeRules.ROOT, 0));
     } catch (TrivetException e) {
       problems.accept(unreadable(path, e));
     }
@@ -125,19 +125,20 @@ record VolumeTree(Rows rows, long volume, String name, String remark) {
     do {
       page = VolumeQueries.readDirectory(rows, volume, inode, directory.after, limit);
       limit = Math.min(PAGE, 2 * limit);
-      if (page.parent() != directory.parent || (inode == ROOT && directory.pathLength > 0)) {
+      if (page.parent() != directory.parent
+          || (inode == InodeRules.ROOT && directory.pathLength > 0)) {
         // This also keeps the walk out of a cycle.
         throw ErrorCode.DATA_CORRUPT.exception("it records another directory as its parent");
       }
       for (DirectoryEntry entry : page.entries()) {
         directory.after = entry.getName();
         path.append('/').append(entry.getName().toStringUtf8());
-        int type = entry.getAttributes().getMode() & TYPE_BITS;
-        if (type == DIRECTORY) {
+        int type = entry.getAttributes().getMode() & Modes.TYPE_BITS;
+        if (type == Modes.DIRECTORY) {
           directory.subdirectories++;
           return new Directory(entry.getAttributes(), inode, path.length());
         }
-        if (type == REGULAR) {
+        if (type == Modes.REGULAR) {
           files.accept(path, entry.getAttributes());
         }
         path.setLength(directory.pathLength);

@@ -2,6 +2,7 @@ package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.Durability;

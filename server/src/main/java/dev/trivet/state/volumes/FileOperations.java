@@ -2,7 +2,9 @@ package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.files.Attributes;
+import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Release;
@@ -24,8 +26,6 @@ import java.util.TreeMap;
  * <p>Source: POSIX.1-2024, chmod, chown, truncate, utimensat, write.
  */
 final class FileOperations {
-  static final long MAX_FILE_BYTES = 1L << 62;
-
   /** The maximum size of a slice that is sent inline in the command. */
   static final int MAX_INLINE_BYTES = 64 << 10;
 
@@ -35,31 +35,11 @@ final class FileOperations {
 
   static OperationResult setAttributes(VolumeWriter volume, SetAttributes operation) {
     InodeRecord.Builder inode = volume.inode(operation.getInode());
-    Modes.requirePermissions(operation.getMode());
+    InodeRules.requireChangeable(inode.getAttributes(), operation);
     if (operation.hasSizeBytes()) {
       resize(volume, inode, operation.getSizeBytes());
     }
-    Attributes.Builder attributes = inode.getAttributesBuilder();
-    if (operation.hasMode()) {
-      attributes.setMode((attributes.getMode() & Modes.TYPE_BITS) | operation.getMode());
-    }
-    if (operation.hasUid()) {
-      attributes.setUid(operation.getUid());
-    }
-    if (operation.hasGid()) {
-      attributes.setGid(operation.getGid());
-    }
-    if (operation.getAccessTimeNow()) {
-      attributes.setAccessTimeNanos(volume.nowNanos());
-    } else if (operation.hasAccessTimeNanos()) {
-      attributes.setAccessTimeNanos(operation.getAccessTimeNanos());
-    }
-    if (operation.getModifyTimeNow()) {
-      attributes.setModifyTimeNanos(volume.nowNanos());
-    } else if (operation.hasModifyTimeNanos()) {
-      attributes.setModifyTimeNanos(operation.getModifyTimeNanos());
-    }
-    volume.touchAttributes(inode);
+    InodeRules.change(inode.getAttributesBuilder(), operation, volume.nowNanos());
     return VolumeWriter.result(inode);
   }
 
@@ -70,7 +50,7 @@ final class FileOperations {
         requested.getAppend()
             ? shifted(requested, inode.getAttributes().getSizeBytes())
             : requested;
-    requireSize(operation.getMinimumSizeBytes());
+    FileLimits.requireSize(operation.getMinimumSizeBytes());
     Map<ByteString, Long> ends = extentEnds(operation);
     for (Slice slice : operation.getSlicesList()) {
       requireForm(slice);
@@ -96,7 +76,7 @@ final class FileOperations {
   private static Write shifted(Write write, long distance) {
     Write.Builder shifted = write.toBuilder();
     for (Slice.Builder slice : shifted.getSlicesBuilderList()) {
-      requireSize(slice.getOffset());
+      FileLimits.requireSize(slice.getOffset());
       slice.setOffset(slice.getOffset() + distance);
     }
     return shifted.build();
@@ -111,8 +91,6 @@ final class FileOperations {
   }
 
   private static void resize(VolumeWriter volume, InodeRecord.Builder inode, long size) {
-    Modes.requireRegular(inode.getAttributes());
-    requireSize(size);
     // As on ext4, space that was reserved beyond the end stays only if the file grows.
     if (size == 0) {
       volume.truncateToNothing(inode);
@@ -138,17 +116,10 @@ final class FileOperations {
     ExtentReferences.retainForVolume(volume.context(), id, size, volume.id());
   }
 
-  static void requireSize(long size) {
-    if (Long.compareUnsigned(size, MAX_FILE_BYTES) > 0) {
-      throw ErrorCode.FILE_TOO_LARGE.exception(
-          "a file has at most 2^62 bytes, not " + Long.toUnsignedString(size));
-    }
-  }
-
   private static void requireForm(Slice slice) {
-    requireSize(slice.getOffset());
-    requireSize(slice.getLength());
-    requireSize(slice.getOffset() + slice.getLength());
+    FileLimits.requireSize(slice.getOffset());
+    FileLimits.requireSize(slice.getLength());
+    FileLimits.requireSize(slice.getOffset() + slice.getLength());
     if (slice.getLength() == 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a slice has at least one byte");
     }

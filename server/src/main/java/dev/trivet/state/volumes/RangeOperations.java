@@ -1,6 +1,8 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.CopyRange;
 import dev.trivet.proto.files.OperationResult;
@@ -142,7 +144,7 @@ final class RangeOperations {
 
   /** Keeps the volume's count from overflowing where there is no quota. */
   private static void requireCountable(VolumeWriter volume, long bytes) {
-    if (bytes > FileOperations.MAX_FILE_BYTES - volume.usedBytes()) {
+    if (bytes > FileLimits.MAX_FILE_BYTES - volume.usedBytes()) {
       throw ErrorCode.QUOTA_EXCEEDED.exception("a volume can reserve at most 2^62 bytes");
     }
   }
@@ -154,9 +156,9 @@ final class RangeOperations {
   }
 
   private static long requireEnd(long offset, long length) {
-    FileOperations.requireSize(offset);
-    FileOperations.requireSize(length);
-    FileOperations.requireSize(offset + length);
+    FileLimits.requireSize(offset);
+    FileLimits.requireSize(length);
+    FileLimits.requireSize(offset + length);
     return offset + length;
   }
 

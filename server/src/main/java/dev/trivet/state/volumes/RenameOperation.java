@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes;
 
-import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.Modes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.log.InodeRecord;
@@ -14,9 +15,6 @@ import dev.trivet.proto.log.InodeRecord;
  * <p>Source: POSIX.1-2024, rename; renameat2(2) for the flags.
  */
 final class RenameOperation {
-  private static final int NO_REPLACE = 1;
-  private static final int EXCHANGE = 2;
-
   private final VolumeWriter volume;
   private final Rename operation;
   private final InodeRecord.Builder from;
@@ -30,17 +28,7 @@ final class RenameOperation {
   }
 
   static OperationResult rename(VolumeWriter volume, Rename operation) {
-    if (operation.getFlags() < 0 || operation.getFlags() > EXCHANGE) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "rename takes the flag "
-              + NO_REPLACE
-              + " or "
-              + EXCHANGE
-              + ", got "
-              + Integer.toUnsignedString(operation.getFlags()));
-    }
-    Names.require(operation.getOldName());
-    Names.require(operation.getNewName());
+    NameRules.requireValid(operation);
     return new RenameOperation(volume, operation).apply();
   }
 
@@ -48,18 +36,10 @@ final class RenameOperation {
     InodeRecord.Builder moved =
         volume.requireEntry(operation.getOldParent(), operation.getOldName());
     long target = volume.lookup(operation.getNewParent(), operation.getNewName());
-    if (target != 0 && operation.getFlags() == NO_REPLACE) {
-      throw ErrorCode.ENTRY_EXISTS.exception();
-    }
-    if (target == 0 && operation.getFlags() == EXCHANGE) {
-      throw ErrorCode.NO_ENTRY.exception();
-    }
-    if (target == number(moved)) {
-      // POSIX: if both names refer to the same file, both stay.
+    if (!NameRules.checkRename(volume, operation, number(moved), target)) {
       return VolumeWriter.result(moved);
     }
-    refuseBelowItself(moved, operation.getNewParent());
-    if (operation.getFlags() == EXCHANGE) {
+    if (operation.getFlags() == NameRules.EXCHANGE) {
       exchange(moved, volume.inode(target));
     } else {
       replace(moved, target);
@@ -73,12 +53,6 @@ final class RenameOperation {
   private void replace(InodeRecord.Builder moved, long target) {
     if (target != 0) {
       InodeRecord.Builder replaced = volume.inode(target);
-      if (isDirectory(moved) && !isDirectory(replaced)) {
-        throw ErrorCode.NOT_A_DIRECTORY.exception();
-      }
-      if (!isDirectory(moved) && isDirectory(replaced)) {
-        throw ErrorCode.IS_A_DIRECTORY.exception();
-      }
       if (isDirectory(replaced)) {
         NameOperations.dropDirectory(volume, replaced);
         VolumeWriter.addLinks(to, -1);
@@ -92,7 +66,6 @@ final class RenameOperation {
   }
 
   private void exchange(InodeRecord.Builder moved, InodeRecord.Builder other) {
-    refuseBelowItself(other, operation.getOldParent());
     volume.setEntry(operation.getNewParent(), operation.getNewName(), number(moved));
     volume.setEntry(operation.getOldParent(), operation.getOldName(), number(other));
     settle(moved, from, to);
@@ -107,19 +80,6 @@ final class RenameOperation {
       VolumeWriter.addLinks(before, -1);
       VolumeWriter.addLinks(after, 1);
       moved.setParent(number(after));
-    }
-  }
-
-  private void refuseBelowItself(InodeRecord.Builder moved, long newParent) {
-    if (!isDirectory(moved) || operation.getOldParent() == operation.getNewParent()) {
-      return;
-    }
-    long at = newParent;
-    while (at != VolumeWriter.ROOT) {
-      if (at == number(moved)) {
-        throw ErrorCode.INVALID_ARGUMENT.exception("a directory cannot be moved below itself");
-      }
-      at = volume.ancestor(at);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.state.volumes;
 
+import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
@@ -136,7 +137,7 @@ final class SliceMap {
       long from = reserved.first();
       Holes holes = visitHoles(from, reserved.skipForward(from), budget, _ -> {});
       // The volume's count must not overflow.
-      if (holes.bytes() <= FileOperations.MAX_FILE_BYTES - volume.usedBytes()) {
+      if (holes.bytes() <= FileLimits.MAX_FILE_BYTES - volume.usedBytes()) {
         fill(from, holes.end(), holes);
       }
       reserved.remove(from, holes.end());

@@ -2,6 +2,7 @@ package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.CreateSnapshot;
@@ -97,7 +98,7 @@ public final class SnapshotCommands {
 
   /** Rejects a state that a volume with this quota cannot hold. */
   static void requireQuota(long quotaBytes, long usedBytes, long inodeCount) {
-    long counted = usedBytes + inodeCount * VolumeWriter.INODE_BYTES;
+    long counted = FileLimits.countedBytes(usedBytes, inodeCount);
     if (quotaBytes != 0 && Long.compareUnsigned(counted, quotaBytes) > 0) {
       throw ErrorCode.QUOTA_EXCEEDED.exception(
           "the source holds "
@@ -146,7 +147,7 @@ public final class SnapshotCommands {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the snapshot name 'now' is reserved for the present state");
     }
-    if (!Names.isVolumeName(name)) {
+    if (!VolumeCommands.isVolumeName(name)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a snapshot's name has 1 to 255 letters, digits, '_', '.' and '-' and begins with a letter"
               + " or digit, got '"

@@ -2,6 +2,9 @@ package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.CreateVolume;
@@ -62,7 +65,7 @@ public final class VolumeCommands {
             .setName(command.getName())
             .setQuotaBytes(command.getQuotaBytes())
             .setShared(command.getShared())
-            .setNextInode(VolumeWriter.ROOT + 1)
+            .setNextInode(InodeRules.ROOT + 1)
             .setInodeCount(1)
             .setCreatedMillis(context.timeMillis())
             .setOwner(owner)
@@ -89,7 +92,7 @@ public final class VolumeCommands {
     if (isClone) {
       Sweep.fillClone(context, id);
     } else {
-      byte[] rootKey = VolumeRows.pair(id, VolumeWriter.ROOT);
+      byte[] rootKey = VolumeRows.pair(id, InodeRules.ROOT);
       context.rows().put(Table.INODE, rootKey, root(context).toByteArray());
     }
     Outcome created = publish(context, volume.setId(id).build());
@@ -111,7 +114,7 @@ public final class VolumeCommands {
 
   /** Null if another volume can be added under this name. */
   static @Nullable Outcome refuseName(EntryContext context, String name) {
-    if (!Names.isVolumeName(name)) {
+    if (!isVolumeName(name)) {
       return EntryContext.refuse(
           ErrorCode.INVALID_ARGUMENT,
           "a volume's name has 1 to 255 letters, digits, '_', '.' and '-' and begins with a letter"
@@ -161,7 +164,7 @@ public final class VolumeCommands {
     VolumeRecord.Builder changed = volume.toBuilder();
     if (command.hasQuotaBytes()) {
       long quota = command.getQuotaBytes();
-      long used = volume.getUsedBytes() + volume.getInodeCount() * VolumeWriter.INODE_BYTES;
+      long used = FileLimits.countedBytes(volume.getUsedBytes(), volume.getInodeCount());
       if (quota != 0 && Long.compareUnsigned(quota, used) < 0) {
         return EntryContext.refuse(
             ErrorCode.INVALID_ARGUMENT,
@@ -249,13 +252,18 @@ public final class VolumeCommands {
     long nowNanos = context.timeMillis() * 1_000_000;
     Attributes attributes =
         Attributes.newBuilder()
-            .setInode(VolumeWriter.ROOT)
+            .setInode(InodeRules.ROOT)
             .setMode(ROOT_MODE)
             .setLinks(2)
             .setAccessTimeNanos(nowNanos)
             .setModifyTimeNanos(nowNanos)
             .setChangeTimeNanos(nowNanos)
             .build();
-    return InodeRecord.newBuilder().setAttributes(attributes).setParent(VolumeWriter.ROOT).build();
+    return InodeRecord.newBuilder().setAttributes(attributes).setParent(InodeRules.ROOT).build();
+  }
+
+  /** The rule that Docker has for its volumes. */
+  static boolean isVolumeName(String name) {
+    return name.matches("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
   }
 }

@@ -2,6 +2,8 @@ package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.Modes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.Slice;
@@ -121,7 +123,7 @@ public final class VolumeQueries {
    * {@code NAME_TOO_LONG}.
    */
   public static Attributes lookup(Rows rows, long volume, long directory, ByteString name) {
-    Names.require(name);
+    NameRules.requireValid(name);
     requireDirectory(rows, volume, directory);
     byte[] row = rows.get(Table.DENTRY, VolumeRows.entry(volume, directory, name));
     if (row == null) {

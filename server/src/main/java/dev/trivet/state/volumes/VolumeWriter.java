@@ -2,6 +2,9 @@ package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.Modes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -31,17 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: two callers that ask for the same inode change the same record, so a rename within
  * one directory or over a hard link needs no care.
  */
-final class VolumeWriter {
-  static final long ROOT = 1;
-
-  /** What an inode counts for in the quota, in addition to its bytes. */
-  static final long INODE_BYTES = 512;
-
+final class VolumeWriter implements NameRules.Tree {
   /** How far admitted operations may exceed the quota: more than a mount can have buffered. */
   static final long OVERDRAFT_BYTES = 128 << 20;
-
-  /** Parents that the renames of one command may visit, from feature level 3 on. */
-  private static final int MAX_ANCESTORS = 65_536;
 
   private final EntryContext context;
   private final VolumeRecord.Builder volume;
@@ -197,10 +192,10 @@ final class VolumeWriter {
   }
 
   /** The parent of a directory on the way to the root. */
-  long ancestor(long directory) {
-    if (isBounded && ++ancestors > MAX_ANCESTORS) {
-      throw ErrorCode.NAME_TOO_LONG.exception(
-          "directories can be moved to a depth of at most " + MAX_ANCESTORS);
+  @Override
+  public long parent(long directory) {
+    if (isBounded) {
+      FileLimits.requireAncestors(++ancestors);
     }
 
     // Below level 3, the feed of a shared volume lists every ancestor as changed.
@@ -352,7 +347,7 @@ final class VolumeWriter {
   }
 
   private long countedBytes() {
-    return volume.getUsedBytes() + volume.getInodeCount() * INODE_BYTES;
+    return FileLimits.countedBytes(volume.getUsedBytes(), volume.getInodeCount());
   }
 
   private boolean exceedsQuota(long bytes) {
@@ -398,7 +393,13 @@ final class VolumeWriter {
     rows.delete(Table.DENTRY, VolumeRows.entry(id(), directory, name));
   }
 
-  boolean isEmpty(long directory) {
+  @Override
+  public boolean isDirectory(long number) {
+    return Modes.isDirectory(inode(number).getAttributes());
+  }
+
+  @Override
+  public boolean isEmpty(long directory) {
     byte[] from = VolumeRows.pair(id(), directory);
     byte[] to = VolumeRows.pair(id(), directory + 1);
     try (Cursor cursor = rows.scan(Table.DENTRY, from, to)) {

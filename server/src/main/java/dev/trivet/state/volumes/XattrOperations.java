@@ -1,5 +1,6 @@
 package dev.trivet.state.volumes;
 
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.SetXattr;
@@ -33,7 +34,7 @@ final class XattrOperations {
       volume.requireQuota();
     }
     if (operation.hasMode()) {
-      inode.getAttributesBuilder().setMode(Modes.type(inode.getAttributes()) | operation.getMode());
+      Modes.setPermissions(inode.getAttributesBuilder(), operation.getMode());
     }
     volume.touchAttributes(inode);
     return VolumeWriter.result(inode);

@@ -1,6 +1,7 @@
 package dev.trivet.mount.cache;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.xattr.Xattrs;
 import java.util.function.Consumer;
@@ -27,7 +28,7 @@ public final class Inode extends Cached {
   Inode(Attributes attributes) {
     this.number = attributes.getInode();
     this.attributes = attributes;
-    this.directory = (attributes.getMode() & 0170000) == 0040000 ? new Directory() : null;
+    this.directory = Modes.isDirectory(attributes) ? new Directory() : null;
   }
 
   public long number() {

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.posix.Modes;
 import java.nio.ByteBuffer;
 
 /** Encodes the protocol's responses into {@link Request#reply()}. Each method appends one. */
@@ -91,7 +92,7 @@ public final class Answers {
     out.putLong(inode)
         .putLong(next)
         .putInt(name.length)
-        .putInt((mode & 0170000) >> TYPE_SHIFT)
+        .putInt((mode & Modes.TYPE_BITS) >> TYPE_SHIFT)
         .put(name);
     putZeros(out, end - out.position());
   }

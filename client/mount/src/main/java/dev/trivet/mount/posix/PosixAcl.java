@@ -1,6 +1,7 @@
 package dev.trivet.mount.posix;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.SetXattr;
 import dev.trivet.proto.files.Xattr;
@@ -31,8 +32,6 @@ public final class PosixAcl {
   private static final int GROUP_OBJ = 0x04;
   private static final int MASK = 0x10;
   private static final int OTHER = 0x20;
-  private static final int TYPE_BITS = 0170000;
-  private static final int DIRECTORY = 0040000;
 
   private final ByteString bytes;
 
@@ -90,7 +89,7 @@ public final class PosixAcl {
       node.addXattrs(
           Xattr.newBuilder().setName(ACCESS).setValue(withPermissions(node.getMode()).bytes));
     }
-    if ((node.getMode() & TYPE_BITS) == DIRECTORY) {
+    if ((node.getMode() & Modes.TYPE_BITS) == Modes.DIRECTORY) {
       node.addXattrs(Xattr.newBuilder().setName(DEFAULT).setValue(bytes));
     }
     return node;

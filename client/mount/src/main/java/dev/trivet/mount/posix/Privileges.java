@@ -1,6 +1,7 @@
 package dev.trivet.mount.posix;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.SetAttributes;
 
@@ -8,7 +9,6 @@ import dev.trivet.proto.files.SetAttributes;
 public final class Privileges {
   public static final ByteString CAPABILITIES = ByteString.copyFromUtf8("security.capability");
 
-  private static final int SET_USER_ID = 04000;
   private static final int GROUP_EXECUTE = 010;
 
   private Privileges() {}
@@ -19,7 +19,7 @@ public final class Privileges {
    */
   public static void drop(FileSystem files, long inode, boolean dropsSetIds) {
     Attributes before = files.attributes(inode);
-    if ((before.getMode() & FileTypes.TYPE_BITS) == FileTypes.DIRECTORY) {
+    if (Modes.isDirectory(before)) {
       return;
     }
     if (before.getXattrBytes() != 0) {
@@ -27,7 +27,10 @@ public final class Privileges {
     }
     int mode = before.getMode() & FileTypes.PERMISSION_BITS;
     int dropped =
-        mode & ((mode & GROUP_EXECUTE) == 0 ? SET_USER_ID : SET_USER_ID | FileTypes.SET_GROUP_ID);
+        mode
+            & ((mode & GROUP_EXECUTE) == 0
+                ? Modes.SET_USER_ID
+                : Modes.SET_USER_ID | FileTypes.SET_GROUP_ID);
     if (dropsSetIds && dropped != 0) {
       var _ =
           files.setAttributes(

@@ -2,7 +2,7 @@ package dev.trivet.mount.shared;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.mount.posix.FileSystem;
-import dev.trivet.mount.posix.FileTypes;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.NameChange;
 import dev.trivet.proto.sharing.VolumeChange;
@@ -62,8 +62,7 @@ final class EntryLeases {
   /** Whether the kernel may cache a name. The same thread must then call {@link #responded}. */
   synchronized boolean grant(long parent, ByteString name, Attributes found, long nowEpochNanos) {
     boolean isYoung =
-        (found.getMode() & FileTypes.TYPE_BITS) != FileTypes.DIRECTORY
-            && nowEpochNanos - found.getChangeTimeNanos() < YOUNG.toNanos();
+        !Modes.isDirectory(found) && nowEpochNanos - found.getChangeTimeNanos() < YOUNG.toNanos();
     Long until = volatileUntil.get(parent);
     if (isYoung || (until != null && System.nanoTime() - until < 0)) {
       return false;

@@ -10,6 +10,8 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.Modes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.CopyRange;
@@ -37,10 +39,8 @@ import org.jspecify.annotations.Nullable;
  * waiting.
  */
 final class SharedFileSystem implements FileSystem {
-  private static final int MAX_NAME_BYTES = 255;
   private static final int OWNER_READS = 0400;
   private static final int OWNER_WRITES = 0200;
-  private static final int RENAME_EXCHANGE = 2;
 
   /** The parts that outlive a change of mode. */
   record Parts(
@@ -83,9 +83,7 @@ final class SharedFileSystem implements FileSystem {
 
   @Override
   public @Nullable Attributes lookup(long parent, ByteString name) {
-    if (name.size() > MAX_NAME_BYTES) {
-      throw new ErrnoException(Errno.ENAMETOOLONG);
-    }
+    NameRules.requireLength(name);
     return visible(metadata.lookup(parent, name));
   }
 
@@ -207,9 +205,8 @@ final class SharedFileSystem implements FileSystem {
   @Override
   public void rename(Rename rename) {
     Attributes moved = metadata.lookup(rename.getOldParent(), rename.getOldName());
-    boolean isExchange = (rename.getFlags() & RENAME_EXCHANGE) != 0;
-    if (isExchange
-        || (moved != null && (moved.getMode() & FileTypes.TYPE_BITS) == FileTypes.DIRECTORY)) {
+    boolean isExchange = (rename.getFlags() & NameRules.EXCHANGE) != 0;
+    if (isExchange || (moved != null && Modes.isDirectory(moved))) {
       data.flushAll();
     }
     publishAfterWrites(

@@ -4,6 +4,7 @@ import dev.trivet.errors.Errno;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.space.Allowance;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.log.VolumeRecord;
 
@@ -13,8 +14,6 @@ import dev.trivet.proto.log.VolumeRecord;
  * by the cluster before it returns. Thread-safe.
  */
 final class SharedSpace {
-  private static final long INODE_BYTES = 512;
-
   /** Shown as free when there is no quota and the nodes do not report their disks. */
   private static final long UNKNOWN_FREE_BYTES = 1L << 50;
 
@@ -47,8 +46,8 @@ final class SharedSpace {
 
   /** For a change whose quota the cluster checks. */
   void requireDisks(long bytes) {
-    if (!take(disks, bytes + INODE_BYTES)) {
-      requireDisks(measure(), bytes + INODE_BYTES);
+    if (!take(disks, bytes + FileLimits.INODE_BYTES)) {
+      requireDisks(measure(), bytes + FileLimits.INODE_BYTES);
     }
   }
 
@@ -104,6 +103,6 @@ final class SharedSpace {
   }
 
   private static long usedBytes(VolumeRecord volume) {
-    return volume.getUsedBytes() + volume.getInodeCount() * INODE_BYTES;
+    return volume.getUsedBytes() + volume.getInodeCount() * FileLimits.INODE_BYTES;
   }
 }
