@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class VolumeMount implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeMount.class);
 
-  /** How long a mount outlives its last contact with the cluster. */
-  private static final Duration TIME_TO_LIVE = Duration.ofSeconds(15);
+  /** The default TTL of a mount's session. The system property is for tests. */
+  private static final Duration TIME_TO_LIVE =
+      Duration.ofSeconds(Integer.getInteger("trivet.session-seconds", 15));
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
