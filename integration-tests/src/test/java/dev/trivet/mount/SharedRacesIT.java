@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.resume.RequestObserver;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -129,6 +131,84 @@ final class SharedRacesIT extends KernelMounts {
     }
 
     assertThat(program.inputReader().readLine()).isEqualTo("0o700");
+  }
+
+  /**
+   * Holds back the first drop of pages. Each of its requests for attributes is then handled while
+   * the response to a second drop's request for the size is under way.
+   */
+  private static final class InterleavedDrops implements RequestObserver {
+    private final Semaphore allowed = new Semaphore(0);
+    private final Semaphore handled = new Semaphore(0);
+    volatile int firstPid;
+    volatile int secondPid;
+
+    private static boolean fetchesAttributes(Request request) {
+      // The directory through which a drop opens its file has a negative node id.
+      return (request.opcode() == Opcode.LOOKUP && request.node() < 0)
+          || (request.opcode() == Opcode.GETATTR && request.node() > FileTypes.ROOT);
+    }
+
+    @Override
+    public void begin(Request request) {
+      if (firstPid == 0 && request.node() < 0 && fetchesAttributes(request)) {
+        firstPid = request.pid();
+      }
+      if (request.pid() == firstPid && fetchesAttributes(request)) {
+        allowed.acquireUninterruptibly();
+      }
+    }
+
+    @Override
+    public void responding(Request request, int errno) {
+      if (firstPid == 0) {
+        return;
+      }
+      if (request.opcode() == Opcode.RELEASE) {
+        finish();
+      } else if (request.pid() == firstPid) {
+        handled.release();
+      } else if (request.opcode() == Opcode.OPEN) {
+        secondPid = request.pid();
+      } else if (request.pid() == secondPid && fetchesAttributes(request)) {
+        allowed.release();
+        handled.acquireUninterruptibly();
+      }
+    }
+
+    void finish() {
+      allowed.release(THREADS);
+      handled.release(THREADS);
+    }
+  }
+
+  @Test
+  void aLockFetchesTheSizeWhileAnEarlierDropOfPagesIsRunning() throws Exception {
+    String volume = node.newSharedVolume(0);
+    Mounted other = mount(volume);
+    var _ = run(other, "open('f', 'w').write('old')");
+    InterleavedDrops drops = new InterleavedDrops();
+    String script =
+        """
+        fd = os.open('f', os.O_WRONLY | os.O_APPEND)
+        print('ready'); input()
+        fcntl.flock(fd, fcntl.LOCK_EX)
+        os.write(fd, b'own')
+        print(os.lseek(fd, 0, os.SEEK_CUR))
+        """;
+    Process program = startReady(mount(volume, drops), script);
+    try {
+      var _ = run(other, "open('f', 'a').write('new')");
+      await().until(() -> drops.firstPid != 0);
+      proceed(program);
+
+      await().until(() -> !program.isAlive());
+    } finally {
+      drops.finish();
+    }
+
+    assertThat(drops.secondPid).isNotZero();
+    assertThat(program.inputReader().readLine()).isEqualTo("9");
   }
 
   /** Nothing could kill a process that waits for a FLUSH while the driver is away. */

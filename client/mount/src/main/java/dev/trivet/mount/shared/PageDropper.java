@@ -250,12 +250,12 @@ final class PageDropper {
     Drop drop;
     synchronized (this) {
       drop = running.get(file.replace(SIZE_SUFFIX, ""));
+      if (drop == null) {
+        throw new ErrnoException(Errno.ENOENT);
+      }
+      drop.pid = request.pid();
+      drop.isUpdatingSize = file.endsWith(SIZE_SUFFIX);
     }
-    if (drop == null) {
-      throw new ErrnoException(Errno.ENOENT);
-    }
-    drop.pid = request.pid();
-    drop.isUpdatingSize = file.endsWith(SIZE_SUFFIX);
     if (!drop.isUpdatingSize) {
       keepSize(drop.inode);
     }
@@ -284,9 +284,14 @@ final class PageDropper {
    * Makes the kernel ignore the attributes in a response that is about to be sent. It raises the
    * size before it drops the last page, and meanwhile a reader would get the zeros beyond the old
    * end.
+   *
+   * <p>This affects every response that is under way, so it is left out while another drop fetches
+   * the size for a lock.
    */
-  private void keepSize(long inode) {
-    kernel.dropAttributes(inode);
+  private synchronized void keepSize(long inode) {
+    if (running.values().stream().noneMatch(drop -> drop.inode == inode && drop.isUpdatingSize)) {
+      kernel.dropAttributes(inode);
+    }
   }
 
   private static String lookedUp(Request request) {
