@@ -17,6 +17,9 @@ import java.util.stream.IntStream;
 final class StressMounts implements AutoCloseable {
   private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
 
+  /** A new cluster on a busy machine can miss the default deadline. */
+  private static final Duration SETUP_LIMIT = Duration.ofMinutes(1);
+
   private final boolean isShared;
   private final List<Path> directories;
   private final List<WorkloadMount> mounts = new CopyOnWriteArrayList<>();
@@ -31,7 +34,7 @@ final class StressMounts implements AutoCloseable {
 
   void open(String name, List<String> endpoints) throws IOException, InterruptedException {
     String volume = Clusters.unusedName(name);
-    try (TrivetClient client = Clusters.connect(endpoints)) {
+    try (TrivetClient client = Clusters.builder(endpoints).deadline(SETUP_LIMIT).connect()) {
       CreateVolumeRequest.Builder request = CreateVolumeRequest.newBuilder().setName(volume);
       var _ = client.volumes().create(request.setShared(isShared).setIfAbsent(true).build());
     }
