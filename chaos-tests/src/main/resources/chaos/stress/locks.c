@@ -96,7 +96,8 @@ static void extend_journal(struct counter *entries, int read_fd, int append_fd) 
 
 /*
  * Nobody else uses this file, so its lock is free as soon as close has returned. On a shared
- * volume an OFD lock may end a moment later, and so may an flock whose release was held up.
+ * volume an OFD lock may end a moment later. So may an flock if close itself was slow: the process
+ * may have been off the CPU between the kernel's two reports of it.
  */
 static void check_close_unlocks(int member) {
   int other = open_file(path(member + 1, "private-%d", member), O_RDWR);
@@ -106,8 +107,8 @@ static void check_close_unlocks(int member) {
   }
   int64_t start = now_nanos();
   MUST(close(holder));
-  long result = set_lock(other, F_WRLCK, false);
   bool was_slow = now_nanos() - start >= CLOSING_NANOS;
+  long result = set_lock(other, F_WRLCK, false);
   bool may_be_late = lock_kind() == OFD_LOCK || (lock_kind() == FLOCK && was_slow);
   if (result < 0 && errno == EAGAIN && team.is_shared && may_be_late) {
     result = set_lock(other, F_WRLCK, true);

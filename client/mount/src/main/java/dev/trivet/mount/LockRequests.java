@@ -50,6 +50,7 @@ final class LockRequests {
     this.session = session;
     this.mount = mount;
     this.kernel = kernel;
+    mount.locks().setBacklogTest(kernel::isBacklogged);
   }
 
   /** F_GETLK; the response is a {@code fuse_lk_out}. */

@@ -58,9 +58,9 @@ public final class FuseConnection implements AutoCloseable {
     this.queue = queue;
     this.handler = handler;
     this.dirtyPages = new DirtyPages(directory, this::awaitPageWrites);
-    this.channel = new KernelChannel(directory, queue.number(), running, dirtyPages);
     this.readers =
         new RequestReaders(directory, queue.number(), handler, running, dirtyPages::observe);
+    this.channel = new KernelChannel(directory, queue.number(), running, dirtyPages, readers);
     this.watchdog = new Watchdog(handler, readers::oldestRequest, System::nanoTime);
     this.watcher =
         Thread.ofPlatform()

@@ -20,13 +20,20 @@ public final class KernelChannel implements KernelCache {
   private final int descriptor;
   private final RunningRequests running;
   private final DirtyPages dirtyPages;
+  private final RequestReaders readers;
 
   /** Keeps the descriptor from being closed, and its number reused, during a write. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
   private boolean isClosed;
 
-  KernelChannel(Path directory, int descriptor, RunningRequests running, DirtyPages dirtyPages) {
+  KernelChannel(
+      Path directory,
+      int descriptor,
+      RunningRequests running,
+      DirtyPages dirtyPages,
+      RequestReaders readers) {
+    this.readers = readers;
     this.directory = directory;
     this.dirtyPages = dirtyPages;
     this.descriptor = descriptor;
@@ -90,6 +97,11 @@ public final class KernelChannel implements KernelCache {
   /** As {@link DirtyPages#writeBack}. At most two requests of a mount may wait for it at a time. */
   public CompletableFuture<Boolean> writeBackPages() {
     return dirtyPages.writeBack();
+  }
+
+  /** Whether no thread is free to read, so that new requests wait in the kernel. */
+  public boolean isBacklogged() {
+    return !readers.isReading();
   }
 
   /** Whether the caller of a request has received a signal. */

@@ -116,6 +116,10 @@ final class RequestReaders {
     return statistics;
   }
 
+  boolean isReading() {
+    return readers.stream().anyMatch(reader -> reader.isReading);
+  }
+
   /** Wakes or starts a reader if none is reading and the budgets allow it. */
   void keepReading() {
     lock.lock();

@@ -13,9 +13,6 @@ import java.util.List;
  * @param pid for F_GETLK; 0 if the holder is on another mount
  */
 public record HeldLock(long owner, long handle, int pid, LockRange range) {
-  /** An flock covers the whole file, so its start is free to mark it, also for other mounts. */
-  private static final long CLOSING_START = 1;
-
   public static HeldLock of(SavedLock saved) {
     return new HeldLock(saved.getOwner(), saved.getHandle(), saved.getPid(), saved.getRange());
   }
@@ -30,13 +27,17 @@ public record HeldLock(long owner, long handle, int pid, LockRange range) {
         .build();
   }
 
-  /** Whether this is an flock of which a descriptor, possibly the last, has just been closed. */
-  boolean isClosing() {
-    return range.getIsFlock() && range.getStart() == CLOSING_START;
+  /** An flock covers the whole file, so its start can carry a {@link ClosingMarks mark}. */
+  long closingMark() {
+    return range.getIsFlock() ? range.getStart() : ClosingMarks.NONE;
   }
 
-  HeldLock withClosing(boolean isClosing) {
-    return range.getIsFlock() ? between(isClosing ? CLOSING_START : 0, range.getEnd()) : this;
+  boolean isClosing() {
+    return closingMark() != ClosingMarks.NONE;
+  }
+
+  HeldLock withClosingMark(long mark) {
+    return range.getIsFlock() ? between(mark, range.getEnd()) : this;
   }
 
   boolean conflictsWith(HeldLock other) {

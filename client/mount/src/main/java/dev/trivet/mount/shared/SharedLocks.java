@@ -49,14 +49,11 @@ public final class SharedLocks {
   /** After releasing a lock that another mount waits for, this one lets it go first. */
   private static final Duration YIELD = Duration.ofMillis(10);
 
-  /** After a close, an flock counts as closing for this long, unless it is released. */
-  private static final Duration CLOSING = Duration.ofMillis(500);
-
   /**
-   * A holder that keeps closing duplicates must not block a caller that does not want to wait. The
-   * limit is not a time, because an outage also delays the holder's release.
+   * Outlasts the session of a holder that is cut off while it closes. The limit is not a time,
+   * because an outage of the cluster also delays the holder's release.
    */
-  private static final int MAX_CLOSING_CHECKS = 150;
+  private static final int MAX_CLOSING_CHECKS = 1500;
 
   private static final Duration CLOSING_CHECK = Duration.ofMillis(20);
 
@@ -83,8 +80,13 @@ public final class SharedLocks {
   /** By inode; the lists are never changed. */
   private final Map<Long, List<HeldLock>> held = new ConcurrentHashMap<>();
 
-  /** When the flocks of a file stop being closing, by inode. */
-  private final Map<Long, Long> closingUntil = new ConcurrentHashMap<>();
+  /** A file's mark changes under its stripe's lock. */
+  private final ClosingMarks marks = new ClosingMarks();
+
+  /** The handles for which {@link #released} is running. */
+  private final Set<Long> releasing = ConcurrentHashMap.newKeySet();
+
+  private volatile BooleanSupplier isBacklogged = () -> false;
 
   private final Semaphore fileSlots = new Semaphore(MAX_FILES);
 
@@ -93,6 +95,11 @@ public final class SharedLocks {
     this.follower = follower;
     this.updates = updates;
     this.data = data;
+  }
+
+  /** Sets the test of whether requests, and so a last close, may be waiting in the kernel. */
+  public void setBacklogTest(BooleanSupplier isBacklogged) {
+    this.isBacklogged = isBacklogged;
   }
 
   /** A lock that conflicts with the given one; null if there is none. */
@@ -133,6 +140,7 @@ public final class SharedLocks {
   public boolean tryLockAfterCloses(long inode, HeldLock wanted, BooleanSupplier isAbandoned)
       throws InterruptedException {
     int checks = 0;
+    long mark = ClosingMarks.NONE;
     while (!tryLock(inode, wanted, isAbandoned)) {
       if (!wanted.range().getIsFlock()
           || isAbandoned.getAsBoolean()
@@ -140,12 +148,12 @@ public final class SharedLocks {
         return false;
       }
       HeldLock holder = test(inode, wanted);
-      while (holder != null && holder.isClosing() && ++checks <= MAX_CLOSING_CHECKS) {
-        Thread.sleep(CLOSING_CHECK);
-        holder = test(inode, wanted);
-      }
       if (holder != null) {
-        return false;
+        if (!holder.isClosing() || ClosingMarks.isRenewal(mark, holder.closingMark())) {
+          return false;
+        }
+        mark = holder.closingMark();
+        Thread.sleep(CLOSING_CHECK);
       }
     }
     return true;
@@ -233,31 +241,36 @@ public final class SharedLocks {
   public void closing(long inode, long handle) {
     if (locks(inode).stream()
         .anyMatch(lock -> lock.handle() == handle && lock.range().getIsFlock())) {
-      var _ =
-          change(
-              inode,
-              () -> {
-                boolean isMarked =
-                    rewrite(inode, lock -> lock.handle() == handle ? lock.withClosing(true) : lock);
-                closingUntil.put(inode, System.nanoTime() + CLOSING.toNanos());
-                return isMarked;
-              });
+      var _ = change(inode, () -> mark(inode, handle));
     }
   }
 
-  /** Unmarks the flocks whose closed descriptor was not the last one. */
+  private boolean mark(long inode, long handle) {
+    long mark = marks.closed(inode);
+    try {
+      return rewrite(
+          inode,
+          lock -> lock.handle() == handle || lock.isClosing() ? lock.withClosingMark(mark) : lock);
+    } finally {
+      // The lifetime starts after the commit, which may have waited for the cluster.
+      var _ = marks.closed(inode);
+    }
+  }
+
+  /** Unmarks the flocks whose closed descriptor was not the last one. Called at each tick. */
   void expireCloses() {
-    closingUntil.forEach(
-        (inode, until) -> {
-          if (System.nanoTime() - until >= 0) {
-            var _ =
-                change(
-                    inode,
-                    () ->
-                        closingUntil.remove(inode, until)
-                            && rewrite(inode, lock -> lock.withClosing(false)));
-          }
-        });
+    // Requests also wait during a switch of the mode.
+    List<Long> expired = mode.hold(() -> isBacklogged.getAsBoolean() ? List.of() : marks.tick());
+    for (long inode : expired) {
+      var _ = change(inode, () -> marks.isExpired(inode) && unmark(inode));
+    }
+  }
+
+  private boolean unmark(long inode) {
+    marks.remove(inode);
+    return rewrite(
+        inode,
+        lock -> releasing.contains(lock.handle()) ? lock : lock.withClosingMark(ClosingMarks.NONE));
   }
 
   private boolean rewrite(long inode, UnaryOperator<HeldLock> rule) {
@@ -266,7 +279,12 @@ public final class SharedLocks {
 
   /** The last descriptor of a handle was closed. */
   public void released(long inode, long handle) {
-    remove(inode, lock -> lock.handle() == handle);
+    releasing.add(handle);
+    try {
+      remove(inode, lock -> lock.handle() == handle);
+    } finally {
+      releasing.remove(handle);
+    }
   }
 
   private void remove(long inode, Predicate<HeldLock> condition) {
@@ -298,7 +316,7 @@ public final class SharedLocks {
                 Collectors.groupingBy(
                     SavedLock::getInode, Collectors.mapping(HeldLock::of, Collectors.toList()))));
     fileSlots.acquireUninterruptibly(held.size());
-    held.keySet().forEach(inode -> closingUntil.put(inode, System.nanoTime() + CLOSING.toNanos()));
+    held.keySet().forEach(marks::closed);
   }
 
   /** Stores all locks on the cluster, before a mount that was alone shares the volume. */
@@ -336,6 +354,7 @@ public final class SharedLocks {
       held.put(inode, after);
     } else if (held.remove(inode) != null) {
       fileSlots.release();
+      marks.remove(inode);
     }
     if (givesUp) {
       stripe(inode).changes.incrementAndGet();
