@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The verdict in the console and in the commands, the capacity, and the backups page. One cluster
  * goes from healthy to recovered with lost data, so the tests run in order.
  */
-@Tag("system")
+@Tag("long")
 @Tag("exclusive")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

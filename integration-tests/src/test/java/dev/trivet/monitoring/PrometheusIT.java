@@ -265,6 +265,7 @@ final class PrometheusIT {
 
   @Test
   @Order(7)
+  @Tag("long")
   void killingOneNodeAndThenAnotherFiresTheirAlerts() throws Exception {
     List<NodeProcess> nodes = cluster.nodes.nodes();
 
@@ -283,6 +284,7 @@ final class PrometheusIT {
 
   @Test
   @Order(8)
+  @Tag("long")
   void withoutAQuorumTheBundleStillHasTheSurvivorsMetrics() throws Exception {
     Map<String, String> files = bundle("broken.zip", 1);
 
