@@ -211,6 +211,46 @@ final class SharedModelIT {
   }
 
   @Test
+  void rejectedWritesOfAnOpenFileStayReadableAndAreCommittedInOrder() {
+    String volume = node.newSharedVolume(0);
+    try (SharingMount reader = new SharingMount(node, volume);
+        SharingMount writer = new SharingMount(node, volume)) {
+      long file = writer.create("file", true);
+      writer.channel.rejection = name -> name.equals("Mutate") ? ErrorCode.NO_SPACE : null;
+      writer.write(file, 0, new byte[] {1, 1, 1});
+      InProcessMounts.assertFails(ErrorCode.NO_SPACE, () -> writer.flush(file));
+      writer.write(file, 2, new byte[] {2, 2});
+      assertThat(writer.read(file)).containsExactly(1, 1, 2, 2);
+
+      writer.channel.rejection = _ -> null;
+      writer.close(file);
+
+      assertThat(reader.content("file")).containsExactly(1, 1, 2, 2);
+      assertThat(writer.shared.uncommittedBytes()).isZero();
+      assertThat(writer.shared.isCommitted()).isTrue();
+    }
+  }
+
+  @Test
+  void fsyncFailsAfterTheWritesOfAClosedFileWereDropped() {
+    String volume = node.newSharedVolume(0);
+    try (SharingMount reader = new SharingMount(node, volume);
+        SharingMount writer = new SharingMount(node, volume)) {
+      long file = writer.create("file", true);
+      writer.channel.rejection = name -> name.equals("Mutate") ? ErrorCode.NO_SPACE : null;
+      writer.write(file, 0, new byte[3]);
+
+      InProcessMounts.assertFails(ErrorCode.NO_SPACE, () -> writer.close(file));
+      await().until(() -> writer.shared.uncommittedBytes() == 0);
+      writer.channel.rejection = _ -> null;
+
+      long again = writer.open("file");
+      InProcessMounts.assertFails(Errno.EIO, () -> writer.run(files -> files.sync(again)));
+      assertThat(reader.content("file")).isEmpty();
+    }
+  }
+
+  @Test
   void fullDisksFailTheCallsThatNeedSpace() {
     String volume = node.newSharedVolume(0);
     FaultyChannel channel = new FaultyChannel(node.client().channel());

@@ -80,7 +80,7 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
 
   @Override
   public List<Long> lostWrites() {
-    return files.lostWrites();
+    return files.lostWrites().elements();
   }
 
   @Override
@@ -235,7 +235,7 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
   @Override
   public void writeFailed(long inode, boolean isLost) {
     if (isLost) {
-      files.losePages(inode);
+      files.lostWrites().add(inode);
     } else {
       files.distrustCache(inode);
     }

@@ -12,11 +12,10 @@ import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.shared.Handover;
+import dev.trivet.mount.writeback.BufferedFiles;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Release;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,18 +25,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that are open or have uncommitted data.
+ * The files of an exclusive mount.
  *
  * <p>A file whose last name is removed while it is open stays on the cluster until its last close.
  * Opens and removals both run under the cache's lock, so either the removal sees the handle or the
  * open sees that the file is gone. Thread-safe.
  */
-final class OpenFiles {
+final class OpenFiles extends BufferedFiles<OpenFile> {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
   private final MetadataCache cache;
@@ -45,43 +43,18 @@ final class OpenFiles {
   private final StoredFiles store;
   private final WriteBudget budget;
 
-  /** Bounded by the system's limit of open files, plus the length of the journal. */
-  private final Map<Long, OpenFile> files = new HashMap<>();
-
-  /** The files with uncommitted data, and how many bytes that is. */
-  private final Set<OpenFile> unclean = new LinkedHashSet<>();
-
-  private long uncommittedBytes;
-
   /** The files that may have been closed with data that is not in the journal yet. */
   private final Set<OpenFile> closed = new LinkedHashSet<>();
 
   /** Inodes of which the kernel's page cache may have bytes that the cluster never got. */
   private final InodeSet distrusted = new InodeSet();
 
-  /** Inodes of which accepted bytes were dropped. */
-  private final InodeSet lostWrites = new InodeSet();
-
   OpenFiles(MetadataCache cache, Changes changes, StoredFiles store, WriteBudget budget) {
+    super(cache, budget::add);
     this.cache = cache;
     this.changes = changes;
     this.store = store;
     this.budget = budget;
-  }
-
-  @Nullable OpenFile find(long inode) {
-    synchronized (cache) {
-      return files.get(inode);
-    }
-  }
-
-  /** A file that must be open. */
-  OpenFile require(long inode) {
-    OpenFile file = find(inode);
-    if (file == null) {
-      throw new ErrnoException(Errno.EBADF);
-    }
-    return file;
   }
 
   boolean isOpen(Inode inode) {
@@ -118,70 +91,47 @@ final class OpenFiles {
         inode.number(),
         _ -> {
           inode.pin();
-          return new OpenFile(inode, cache, changes, store, this::resized);
+          return new OpenFile(inode, cache, changes, store, this);
         });
   }
 
-  private void resized(OpenFile file, long heldBytes, long writtenBytes) {
-    budget.add(heldBytes);
-    uncommittedBytes += writtenBytes;
+  @Override
+  public void resized(OpenFile file, long heldBytes, long writtenBytes) {
     if (file.isJournaled()) {
       closed.remove(file);
     }
-    if (!file.isClean()) {
-      unclean.add(file);
-      return;
-    }
-    unclean.remove(file);
-    if (file.handles == 0 && files.remove(file.inode().number(), file)) {
-      file.inode().unpin();
+    super.resized(file, heldBytes, writtenBytes);
+  }
+
+  @Override
+  protected void untracked(OpenFile file) {
+    file.inode().unpin();
+  }
+
+  /** The data is written back, and dropped if the cluster rejects it. */
+  @Override
+  protected void lastClosed(OpenFile file) {
+    if (file.inode().isRemoved()) {
+      Release.Builder release = Release.newBuilder().setInode(file.number());
+      changes.record(Operation.newBuilder().setRelease(release), changes.now(), file.inode());
+      file.discard();
+    } else {
+      markClosed(file);
+      var _ =
+          file.flush()
+              .exceptionally(
+                  failure -> {
+                    failed(file, failure);
+                    return null;
+                  });
     }
   }
 
-  /**
-   * Removes a handle; never blocks. After the last one, the data is written back, and dropped if
-   * the cluster rejects it.
-   */
-  void close(long inode) {
-    synchronized (cache) {
-      OpenFile file = files.get(inode);
-      if (file == null || file.handles == 0) {
-        return;
-      }
-      file.handles--;
-      if (file.handles > 0) {
-        return;
-      }
-      if (file.inode().isRemoved()) {
-        Release.Builder release = Release.newBuilder().setInode(inode);
-        changes.record(Operation.newBuilder().setRelease(release), changes.now(), file.inode());
-        file.discard();
-      } else {
-        markClosed(file);
-        var _ =
-            file.flush()
-                .exceptionally(
-                    failure -> {
-                      dropUnlessOpen(file, failure);
-                      return null;
-                    });
-      }
-    }
-  }
-
-  /** If the file was opened again meanwhile, the next fsync or close retries and reports. */
-  private void dropUnlessOpen(OpenFile file, Throwable failure) {
-    long inode = file.inode().number();
-    long lost = 0;
-    synchronized (cache) {
-      boolean isRejected =
-          !(failure instanceof TrivetException e && SessionRetries.isRetried(e.code()));
-      if (file.handles == 0 && isRejected) {
-        // First, because the discard releases the callers that wait in fsync.
-        losePages(inode);
-        lost = file.discard();
-      }
-    }
+  private void failed(OpenFile file, Throwable failure) {
+    long inode = file.number();
+    boolean isTransient =
+        failure instanceof TrivetException e && SessionRetries.isRetried(e.code());
+    long lost = isTransient ? 0 : dropUnlessOpen(file);
     if (lost > 0) {
       LOG.error(
           getMarker("OpenFiles.bytes-or-more-of-inode-are-lost"),
@@ -224,7 +174,7 @@ final class OpenFiles {
       LOG.debug(
           getMarker("OpenFiles.failed-to-write-back-inode"),
           "failed to write back inode {}",
-          file.inode().number(),
+          file.number(),
           e);
     }
   }
@@ -265,7 +215,7 @@ final class OpenFiles {
     synchronized (cache) {
       for (OpenFile file : List.copyOf(closed)) {
         if (!file.inode().isRemoved()) {
-          pending.put(file.inode().number(), file.flush());
+          pending.put(file.number(), file.flush());
         }
       }
     }
@@ -281,14 +231,12 @@ final class OpenFiles {
    */
   void sync(OpenFile file) {
     file.sync();
-    if (lostWrites.contains(file.inode().number())) {
-      throw new ErrnoException(Errno.EIO);
-    }
+    requireNothingLost(file.number());
   }
 
   /** Whether the kernel's page cache may have bytes of an inode that the cluster never got. */
   boolean mayCacheBeWrong(long inode) {
-    return distrusted.contains(inode);
+    return distrusted.contains(inode) || lostWrites().contains(inode);
   }
 
   /** The kernel's page cache may have bytes of an inode that were not accepted. */
@@ -296,33 +244,10 @@ final class OpenFiles {
     distrusted.add(inode);
   }
 
-  /** Bytes that a program has written were dropped. */
-  void losePages(long inode) {
-    distrusted.add(inode);
-    lostWrites.add(inode);
-  }
-
-  private List<OpenFile> unclean() {
+  @Override
+  public boolean isCommitted() {
     synchronized (cache) {
-      return List.copyOf(unclean);
-    }
-  }
-
-  /** Whether the cluster has every accepted change, and no fsync has to fail. */
-  boolean isCommitted() {
-    synchronized (cache) {
-      return unclean.isEmpty() && changes.uncommittedEntries() == 0 && lostWrites.isEmpty();
-    }
-  }
-
-  List<Long> lostWrites() {
-    return lostWrites.elements();
-  }
-
-  /** How many accepted bytes are not committed yet. */
-  long uncommittedBytes() {
-    synchronized (cache) {
-      return uncommittedBytes;
+      return super.isCommitted() && changes.uncommittedEntries() == 0;
     }
   }
 
@@ -332,7 +257,7 @@ final class OpenFiles {
    * @throws TrivetException the first failure, after everything else was committed
    */
   void syncAll() {
-    writeBack(file -> !isRemoved(file));
+    writeBack(file -> !file.inode().isRemoved());
   }
 
   /** As {@link #syncAll}, but includes removed files, whose data counts against the quota. */
@@ -342,70 +267,26 @@ final class OpenFiles {
 
   /** As {@link #syncAll}, for the files that were dirty at the previous call too. */
   void writeBackOld() {
-    writeBack(file -> file.isOld() && !isRemoved(file));
+    writeBack(file -> file.isOld() && !file.inode().isRemoved());
   }
 
-  private boolean isRemoved(OpenFile file) {
-    return cache.run(file.inode()::isRemoved);
-  }
-
-  /** Smallest first: inline data can be committed even if uploads cannot. */
   private void writeBack(Predicate<OpenFile> condition) {
-    List<OpenFile> chosen =
-        cache.run(
-            () ->
-                unclean.stream()
-                    .filter(condition)
-                    .sorted(Comparator.comparingLong(OpenFile::heldBytes))
-                    .toList());
-    TrivetException first = null;
-    for (OpenFile file : chosen) {
-      try {
-        Futures.join(file.flush());
-      } catch (TrivetException e) {
-        first = first == null ? e : first;
-      }
-    }
-    changes.drain();
-    if (first != null) {
-      throw first;
+    try {
+      writeBack(condition, 1, file -> Futures.join(file.flush()));
+    } finally {
+      changes.drain();
     }
   }
 
   /** Describes the open files, once everything is committed. */
   Handover handOver() {
     synchronized (cache) {
-      List<Handover.OpenInode> open = new ArrayList<>();
-      files.forEach(
-          (inode, file) -> {
-            if (file.handles > 0) {
-              open.add(
-                  new Handover.OpenInode(
-                      inode, file.handles, file.inode().isRemoved(), file.isLinkable));
-            }
-          });
-      return new Handover(open, lostWrites);
+      return Handover.of(this, file -> file.inode().isRemoved());
     }
   }
 
   /** Opens the files that the mount's previous file system had open. Blocks. */
   void takeOver(Handover handover) {
-    lostWrites.addAll(handover.lostWrites());
-    distrusted.addAll(handover.lostWrites());
-    for (Handover.OpenInode each : handover.files()) {
-      var _ =
-          cache.run(
-              () -> {
-                OpenFile file = track(cache.inode(each.inode()));
-                file.handles = each.handles();
-                file.isLinkable = each.isLinkable();
-                return file;
-              });
-    }
-  }
-
-  /** Returns the memory of uncommitted data to the budget, when the mount has ended. */
-  void abandonAll() {
-    unclean().forEach(OpenFile::abandon);
+    handover.restore(this, inode -> cache.run(() -> track(cache.inode(inode))));
   }
 }

@@ -6,13 +6,14 @@ import dev.trivet.client.internal.session.SessionCalls;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.journal.FileRange;
 import dev.trivet.mount.journal.Payload;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.space.Allowance;
+import dev.trivet.mount.space.FreeSpace;
 import dev.trivet.mount.space.ReportedSpace;
+import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.VolumeResponse;
@@ -25,7 +26,6 @@ import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -42,9 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 final class VolumeSpace {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeSpace.class);
-
-  /** Shown as free when there is no quota and the nodes do not report their disks. */
-  private static final long UNKNOWN_FREE_BYTES = 1L << 50;
 
   private static final int RESERVING_FEATURE_LEVEL = 1;
 
@@ -120,11 +117,9 @@ final class VolumeSpace {
 
   /** Returns false if the write exceeds the quota. */
   private static boolean tryOnCluster(OpenFile file, long offset, ByteBuffer data) {
-    // The request's buffer is reused, and an abandoned upload may still read from the payload.
-    ByteBuffer copy = ByteBuffer.allocate(data.remaining()).put(data.duplicate()).flip();
-    Payload payload = new Payload(List.of(new FileRange(offset, copy)));
+    Payload payload = BufferedFile.copyOf(offset, data.duplicate());
     try {
-      file.propose(grow(file, offset + copy.remaining()), payload);
+      file.propose(grow(file, offset + data.remaining()), payload);
       return true;
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.QUOTA_EXCEEDED) {
@@ -213,10 +208,11 @@ final class VolumeSpace {
     }
     admission.writeLock().lock();
     try {
-      Room room = measure();
-      if (room.hasUnstored() && (quotaBytes > room.quotaBytes() || diskBytes > room.diskBytes())) {
+      Room first = measure();
+      FreeSpace room = first.free();
+      if (first.hasUnstored() && (quotaBytes > room.quotaBytes() || diskBytes > room.diskBytes())) {
         files.syncAccepted();
-        room = measure();
+        room = measure().free();
       }
       requireDisks(room, diskBytes);
       quota.charge(quotaBytes);
@@ -253,7 +249,7 @@ final class VolumeSpace {
     }
   }
 
-  private void requireDisks(Room room, long bytes) {
+  private void requireDisks(FreeSpace room, long bytes) {
     if (bytes <= room.diskBytes()) {
       isFullLogged = false;
       return;
@@ -273,15 +269,7 @@ final class VolumeSpace {
   /** The smaller of the room in the quota and on the disks. */
   FileSystem.Usage usage() {
     awaitRemovals();
-    Room room = measure();
-    VolumeRecord record = room.response().getVolume();
-    long free = Math.min(room.quotaBytes(), room.diskBytes());
-    if (record.getQuotaBytes() != 0) {
-      return new FileSystem.Usage(
-          Allowance.bounded(record.getQuotaBytes()), free, record.getInodeCount());
-    }
-    free = Math.min(free, UNKNOWN_FREE_BYTES);
-    return new FileSystem.Usage(usedBytes(record) + free, free, record.getInodeCount());
+    return measure().free().usage();
   }
 
   /** So that statfs shows the space of files that were just removed. */
@@ -310,8 +298,7 @@ final class VolumeSpace {
   }
 
   /** What is free once all accepted bytes are stored; exact if there were none. */
-  private record Room(
-      long quotaBytes, long diskBytes, boolean hasUnstored, VolumeResponse response) {}
+  private record Room(FreeSpace free, boolean hasUnstored) {}
 
   private Room measure() {
     return measure(() -> calls.call(VolumesGrpc.getGetVolumeMethod(), getVolume));
@@ -328,20 +315,9 @@ final class VolumeSpace {
     VolumeRecord record = response.getVolume();
     changes.setDurability(record.getDurability());
     reported.measuredQuota(record.getQuotaBytes());
-    long quotaFree =
-        record.getQuotaBytes() == 0
-            ? Allowance.UNLIMITED
-            : Math.max(0, Allowance.bounded(record.getQuotaBytes()) - usedBytes(record) - unstored);
-    long diskFree =
-        response.hasSpace()
-            ? Math.max(0, Allowance.bounded(response.getSpace().getAvailableBytes()) - unstored)
-            : Allowance.UNLIMITED;
-    quota.measured(quotaMark, quotaFree);
-    disks.measured(diskMark, diskFree);
-    return new Room(quotaFree, diskFree, unstored > 0, response);
-  }
-
-  private static long usedBytes(VolumeRecord record) {
-    return record.getUsedBytes() + record.getInodeCount() * FileLimits.INODE_BYTES;
+    FreeSpace free = FreeSpace.of(response, unstored);
+    quota.measured(quotaMark, free.quotaBytes());
+    disks.measured(diskMark, free.diskBytes());
+    return new Room(free, unstored > 0);
   }
 }

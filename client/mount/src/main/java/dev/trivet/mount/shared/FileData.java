@@ -3,23 +3,16 @@ package dev.trivet.mount.shared;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.journal.FileRange;
-import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.journal.Payload;
+import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Write;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,10 +75,7 @@ final class FileData {
     // Fewer bytes come if another mount has just truncated the file.
     int read = stored == 0 ? 0 : session.read(inode, offset, part.limit(stored));
     int count = Math.max(read, Math.clamp(view.end() - offset, 0, part.capacity()));
-    MemorySegment.ofBuffer(part.limit(count).position(read)).fill((byte) 0);
-    for (FileRange range : view.ranges()) {
-      part.put((int) (range.offset() - offset), range.bytes(), 0, range.length());
-    }
+    view.part().layOver(part.limit(count).position(read), offset);
     target.position(target.position() + count);
   }
 
@@ -93,10 +83,10 @@ final class FileData {
   void write(long inode, long offset, ByteBuffer data) {
     SharedFile file = files.require(inode);
     if (file.isFull() || !session.hasBufferRoom()) {
-      flush(file);
+      file.commit();
     }
     if (space.admit(data.remaining()) && session.hasBufferRoom()) {
-      session.addBufferedBytes(file.write(offset, data, committer.now(), WRITE_BACK_DELAY));
+      file.write(offset, data, WRITE_BACK_DELAY);
     } else {
       writeThrough(file, Write.newBuilder(), offset, data);
     }
@@ -111,13 +101,11 @@ final class FileData {
     if (!data.hasRemaining()) {
       return;
     }
-    // The request's buffer is reused, and an abandoned upload may still read from the payload.
-    ByteBuffer copy = ByteBuffer.allocate(data.remaining()).put(data).flip();
-    Payload payload = new Payload(List.of(new FileRange(offset, copy)));
-    Operation.Builder operation = Operation.newBuilder().setWrite(write.setInode(file.inode));
+    Payload payload = BufferedFile.copyOf(offset, data);
+    Operation.Builder operation = Operation.newBuilder().setWrite(write.setInode(file.number()));
     var _ =
         afterWrites(
-            file.inode,
+            file.number(),
             () ->
                 committer.commit(
                     List.of(operation.setTimeNanos(committer.now()).build()), payload));
@@ -129,59 +117,13 @@ final class FileData {
     if (file == null) {
       return change.get();
     }
-    file.committing.lock();
-    try {
-      flush(file);
-      OperationResult result = change.get();
-      file.position = committer.lastPosition();
-      return result;
-    } finally {
-      file.committing.unlock();
-    }
-  }
-
-  /** Commits the earlier writes. After a failure they are kept for the next attempt. */
-  void flush(SharedFile file) {
-    file.committing.lock();
-    try {
-      if (file.hasSealed()) {
-        commitOldest(file);
-      }
-      commitOldest(file);
-    } finally {
-      file.committing.unlock();
-    }
-    files.removeIfUnused(file);
-  }
-
-  private void commitOldest(SharedFile file) {
-    SharedFile.Sealed sealed = file.seal();
-    if (sealed != null) {
-      Operation write =
-          Operation.newBuilder()
-              .setWrite(Write.newBuilder().setInode(file.inode))
-              .setTimeNanos(sealed.modifyNanos())
-              .setIsAdmitted(true)
-              .build();
-      var _ = committer.commit(List.of(write), new Payload(sealed.data().all()));
-      file.position = committer.lastPosition();
-      file.dropSealed();
-      session.addBufferedBytes(-sealed.data().heldBytes());
-    }
-  }
-
-  /** Drops the uncommitted writes of a file. */
-  void discard(SharedFile file) {
-    file.committing.lock();
-    try {
-      for (SharedFile.Sealed sealed = file.seal(); sealed != null; sealed = file.seal()) {
-        file.dropSealed();
-        session.addBufferedBytes(-sealed.data().heldBytes());
-      }
-    } finally {
-      file.committing.unlock();
-    }
-    files.removeIfUnused(file);
+    return file.inOrder(
+        () -> {
+          file.commit();
+          OperationResult result = change.get();
+          file.position = committer.lastPosition();
+          return result;
+        });
   }
 
   /**
@@ -190,61 +132,34 @@ final class FileData {
    * @throws TrivetException the first failure, after everything else was committed
    */
   void flushAll() {
-    forEachDirty(this::flush);
+    files.writeBack(_ -> true, PARALLEL_FLUSHES, SharedFile::commit);
   }
 
   /** Commits the writes that have waited long enough. Those of a closed file get no second try. */
   void flushDue() {
-    forEachDirty(
+    files.writeBack(
+        file -> System.nanoTime() - file.dueNanos >= 0,
+        PARALLEL_FLUSHES,
         file -> {
           try {
-            if (System.nanoTime() - file.dueNanos >= 0) {
-              flush(file);
-            }
+            file.commit();
           } catch (TrivetException e) {
             failed(file, e);
           }
         });
   }
 
-  /** Works on several files at once, so that their commits share commands. */
-  private void forEachDirty(Consumer<SharedFile> action) {
-    Queue<SharedFile> dirty = new ConcurrentLinkedQueue<>();
-    files.all().stream().filter(file -> !file.isClean()).forEach(dirty::add);
-    Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
-    Runnable worker =
-        () -> {
-          for (SharedFile file = dirty.poll(); file != null; file = dirty.poll()) {
-            try {
-              action.accept(file);
-            } catch (RuntimeException e) {
-              failures.add(e);
-            }
-          }
-        };
-    List<CompletableFuture<Void>> workers =
-        Stream.generate(() -> CompletableFuture.runAsync(worker, Thread::startVirtualThread))
-            .limit(Math.min(dirty.size(), PARALLEL_FLUSHES))
-            .toList();
-    workers.forEach(Futures::join);
-    if (!failures.isEmpty()) {
-      throw failures.remove();
-    }
-  }
-
   private void failed(SharedFile file, TrivetException failure) {
-    if (files.isOpen(file)) {
+    if (file.inOrder(() -> files.dropUnlessOpen(file)) == 0) {
       file.dueNanos = System.nanoTime() + RETRY_DELAY.toNanos();
       LOG.warn(
           getMarker("FileData.write-back-failed"),
           "failed to write back inode {}; the next fsync or close retries",
-          file.inode,
+          file.number(),
           failure);
     } else {
-      files.lostWrites().add(file.inode);
-      discard(file);
       LOG.error(
-          getMarker("FileData.writes-lost"), "writes to inode {} are lost", file.inode, failure);
+          getMarker("FileData.writes-lost"), "writes to inode {} are lost", file.number(), failure);
     }
   }
 }

@@ -1,21 +1,19 @@
 package dev.trivet.mount.shared;
 
-import dev.trivet.errors.Errno;
-import dev.trivet.mount.cache.InodeSet;
-import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.writeback.BufferedFiles;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
  * The files that are open or have uncommitted data, and the files without a name that the cluster
- * keeps for this mount. Thread-safe.
+ * keeps for this mount. Thread-safe; the latter are guarded by this object's monitor, which is
+ * taken before the table's lock.
  */
-final class FileTable {
+final class FileTable extends BufferedFiles<SharedFile> {
   /** An open may arrive this long after the lookup of a name that was then removed. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
@@ -26,66 +24,25 @@ final class FileTable {
 
   private record Orphan(long position, long sinceNanos) {}
 
-  /** Bounded by the system's limit of open files. */
-  private final Map<Long, SharedFile> files = new HashMap<>();
+  private final Supplier<Committer> committer;
 
   /** Bounded by the open files, plus the files that can be unlinked during the grace period. */
   private final Map<Long, Orphan> orphans = new LinkedHashMap<>();
 
-  private final InodeSet lostWrites = new InodeSet();
   private long lastOrphanNanos = System.nanoTime() - RELEASE_TIME.toNanos();
 
-  synchronized @Nullable SharedFile find(long inode) {
-    return files.get(inode);
+  FileTable(SharedSession session, Supplier<Committer> committer) {
+    super(new Object(), session::addBufferedBytes);
+    this.committer = committer;
   }
 
-  /** A file that must be open. */
-  SharedFile require(long inode) {
-    SharedFile file = find(inode);
-    if (file == null) {
-      throw new ErrnoException(Errno.EBADF);
+  SharedFile open(long inode) {
+    synchronized (lock) {
+      SharedFile file =
+          files.computeIfAbsent(inode, _ -> new SharedFile(lock, inode, this, committer.get()));
+      file.handles++;
+      return file;
     }
-    return file;
-  }
-
-  synchronized SharedFile open(long inode) {
-    SharedFile file = files.computeIfAbsent(inode, SharedFile::new);
-    file.handles++;
-    return file;
-  }
-
-  synchronized void close(long inode) {
-    SharedFile file = files.get(inode);
-    if (file != null && file.handles > 0) {
-      file.handles--;
-      removeIfUnused(file);
-    }
-  }
-
-  synchronized boolean isOpen(SharedFile file) {
-    return file.handles > 0;
-  }
-
-  synchronized void removeIfUnused(SharedFile file) {
-    if (file.handles == 0 && file.isClean()) {
-      files.remove(file.inode, file);
-    }
-  }
-
-  synchronized List<SharedFile> all() {
-    return List.copyOf(files.values());
-  }
-
-  long bufferedBytes() {
-    return all().stream().mapToLong(file -> file.view(0, 0).writtenBytes()).sum();
-  }
-
-  boolean isCommitted() {
-    return all().stream().allMatch(SharedFile::isClean) && lostWrites.isEmpty();
-  }
-
-  InodeSet lostWrites() {
-    return lostWrites;
   }
 
   /** A file has no name since the change at this position. */
@@ -114,7 +71,7 @@ final class FileTable {
       if (!isDue || orphan.position() > applied || taken.size() == MAX_RELEASED_AT_ONCE) {
         break;
       }
-      if (!files.containsKey(each.getKey())) {
+      if (find(each.getKey()) == null) {
         taken.add(each.getKey());
       }
     }
@@ -125,34 +82,26 @@ final class FileTable {
   /** A file that was created without a name has got one, after the given position. */
   synchronized void linked(SharedFile file, long beforePosition) {
     file.isLinkable = false;
-    Orphan orphan = orphans.get(file.inode);
+    Orphan orphan = orphans.get(file.number());
     // Another mount may have unlinked it again already.
     if (orphan != null && orphan.position() <= beforePosition) {
-      orphans.remove(file.inode);
+      orphans.remove(file.number());
     }
   }
 
   /** Empties the table. All files must be clean. */
   synchronized Handover handOver() {
-    List<Handover.OpenInode> open =
-        files.values().stream()
-            .filter(file -> file.handles > 0)
-            .map(
-                file ->
-                    new Handover.OpenInode(
-                        file.inode, file.handles, isKept(file.inode), file.isLinkable))
-            .toList();
-    files.clear();
+    Handover handover = Handover.of(this, file -> isKept(file.number()));
+    synchronized (lock) {
+      files.clear();
+    }
     orphans.clear();
-    return new Handover(open, lostWrites);
+    return handover;
   }
 
   synchronized void takeOver(Handover handover) {
-    lostWrites.addAll(handover.lostWrites());
+    handover.restore(this, this::open);
     for (Handover.OpenInode each : handover.files()) {
-      SharedFile file = open(each.inode());
-      file.handles = each.handles();
-      file.isLinkable = each.isLinkable();
       if (each.isRemoved()) {
         orphaned(each.inode(), 0);
       }

@@ -1,45 +1,36 @@
 package dev.trivet.mount.shared;
 
-import dev.trivet.mount.journal.DirtyRanges;
-import dev.trivet.mount.journal.FileRange;
+import dev.trivet.mount.journal.Futures;
+import dev.trivet.mount.journal.Payload;
+import dev.trivet.mount.writeback.BufferedFile;
+import dev.trivet.mount.writeback.FileBuffer;
+import dev.trivet.mount.writeback.FileBuffer.Layer;
+import dev.trivet.proto.files.Operation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
- * The uncommitted writes of one file: those that are being committed, and newer ones over them.
- * Thread-safe.
+ * A file of a mount that is not alone. The cluster may reject any write, so sending a layer
+ * includes its commit. There is at most one layer, which is sent only while a caller waits in
+ * {@link #commit}. Thread-safe.
  */
-final class SharedFile {
-  /** Writes are committed at this size, or at this many separate ranges. */
-  private static final long FULL_BYTES = 8 << 20;
-
-  private static final int FULL_RANGES = 256;
-
+final class SharedFile extends BufferedFile {
   /**
    * Uncommitted writes at one moment.
    *
-   * @param ranges oldest first
-   * @param end of all uncommitted writes, also beyond the ranges; 0 if there are none
+   * @param end of all uncommitted writes, also beyond the part; 0 if there are none
    */
-  record View(List<FileRange> ranges, long end, long writtenBytes, long modifyNanos) {}
+  record View(FileBuffer.View part, long end, long writtenBytes, long modifyNanos) {}
 
-  /** Writes that no longer change, and the time of the last one. */
-  record Sealed(DirtyRanges data, long modifyNanos) {}
+  private final FileTable owner;
+  private final Committer committer;
 
-  final long inode;
-
-  /** Held while a change of this file is being committed, which keeps them in order. */
-  final ReentrantLock committing = new ReentrantLock();
-
-  /** Guarded by the {@link FileTable}. */
-  int handles;
-
-  /** Whether it was created with O_TMPFILE and has never had a name. */
-  volatile boolean isLinkable;
+  /** Held while a change of this file is being committed. Taken before the table's lock. */
+  private final ReentrantLock committing = new ReentrantLock();
 
   /** The other mounts must have seen the changes up to this position when the file is closed. */
   volatile long position;
@@ -47,61 +38,87 @@ final class SharedFile {
   /** When the background write-back may next try. */
   volatile long dueNanos;
 
-  private DirtyRanges dirty = new DirtyRanges();
-  private @Nullable Sealed sealed;
+  /** The times of the last write, and of the last one in the layer. */
   private long modifyNanos;
 
-  SharedFile(long inode) {
-    this.inode = inode;
+  private volatile long sealedNanos;
+
+  SharedFile(Object lock, long inode, FileTable owner, Committer committer) {
+    super(lock, inode, /* storedSize= */ 0, /* maxSending= */ 1);
+    this.owner = owner;
+    this.committer = committer;
   }
 
-  /** Returns by how much the heap use has grown. */
-  synchronized long write(long offset, ByteBuffer data, long nowEpochNanos, Duration delay) {
-    if (dirty.isEmpty()) {
-      dueNanos = System.nanoTime() + delay.toNanos();
+  void write(long offset, ByteBuffer data, Duration delay) {
+    synchronized (lock) {
+      if (buffer.dirty().isEmpty()) {
+        dueNanos = System.nanoTime() + delay.toNanos();
+      }
+      buffer.dirty().write(offset, data);
+      modifyNanos = committer.now();
+      report();
     }
-    long before = dirty.heldBytes();
-    dirty.write(offset, data);
-    modifyNanos = nowEpochNanos;
-    return dirty.heldBytes() - before;
   }
 
   /** Must be taken before the committed state is read, so that no write is missed. */
-  synchronized View view(long offset, long length) {
-    List<FileRange> ranges = new ArrayList<>();
-    long end = dirty.end();
-    long written = dirty.writtenBytes();
-    if (sealed != null) {
-      ranges.addAll(sealed.data().within(offset, length));
-      end = Math.max(end, sealed.data().end());
-      written += sealed.data().writtenBytes();
+  View view(long offset, long length) {
+    synchronized (lock) {
+      return new View(
+          buffer.view(offset, length), buffer.unjournaledEnd(), buffer.writtenBytes(), modifyNanos);
     }
-    ranges.addAll(dirty.within(offset, length));
-    return new View(ranges, end, written, modifyNanos);
   }
 
-  /** The oldest uncommitted writes; null if there are none. They stay until {@link #dropSealed}. */
-  synchronized @Nullable Sealed seal() {
-    if (sealed == null && !dirty.isEmpty()) {
-      sealed = new Sealed(dirty, modifyNanos);
-      dirty = new DirtyRanges();
+  /** Runs an action while no other thread commits a change of this file. */
+  <T> T inOrder(Supplier<T> action) {
+    committing.lock();
+    try {
+      return action.get();
+    } finally {
+      committing.unlock();
     }
-    return sealed;
   }
 
-  synchronized boolean hasSealed() {
-    return sealed != null;
+  /** Commits the earlier writes. After a failure they are kept for the next attempt. */
+  void commit() {
+    committing.lock();
+    try {
+      Futures.join(flushSealed());
+      Futures.join(flush());
+    } finally {
+      committing.unlock();
+    }
   }
 
-  synchronized void dropSealed() {
-    sealed = null;
+  /** Only for {@link #commit}, which keeps the order. */
+  @Override
+  public CompletableFuture<Void> flush() {
+    synchronized (lock) {
+      sealedNanos = modifyNanos;
+      return super.flush();
+    }
   }
 
-  synchronized boolean isClean() {
-    return sealed == null && dirty.isEmpty();
+  @Override
+  protected boolean needsSending(Payload payload) {
+    return true;
   }
 
-  synchronized boolean isFull() {
-    return dirty.writtenBytes() >= FULL_BYTES || dirty.pieceCount() >= FULL_RANGES;
+  @Override
+  protected void send(Payload payload) {
+    Operation.Builder write = Operation.newBuilder().setTimeNanos(sealedNanos).setIsAdmitted(true);
+    write.getWriteBuilder().setInode(number());
+    var _ = committer.commit(List.of(write.build()), payload);
+    position = committer.lastPosition();
+  }
+
+  @Override
+  protected void join(Layer layer) {
+    buffer.removeCommitted();
+    report();
+  }
+
+  @Override
+  protected void resized(long heldBytes, long writtenBytes) {
+    owner.resized(this, heldBytes, writtenBytes);
   }
 }

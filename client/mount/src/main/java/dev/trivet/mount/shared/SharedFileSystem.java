@@ -250,7 +250,7 @@ final class SharedFileSystem implements FileSystem {
     long inode = change.getInode();
     SharedFile file = files.find(inode);
     if (file != null && change.hasSizeBytes() && change.getSizeBytes() == 0) {
-      data.discard(file);
+      var _ = file.inOrder(file::discard);
     }
     long now = committer.now();
     List<Operation> operations = new ArrayList<>();
@@ -348,19 +348,17 @@ final class SharedFileSystem implements FileSystem {
 
   @Override
   public void orderWrites(long inode, Consumer<CompletableFuture<Void>> await) {
-    data.flush(files.require(inode));
+    files.require(inode).commit();
   }
 
   @Override
   public void sync(long inode) {
     publish(files.require(inode));
-    if (files.lostWrites().contains(inode)) {
-      throw new ErrnoException(Errno.EIO);
-    }
+    files.requireNothingLost(inode);
   }
 
   private void publish(SharedFile file) {
-    data.flush(file);
+    file.commit();
     follower.awaitSeenByOthers(file.position);
   }
 
@@ -377,7 +375,7 @@ final class SharedFileSystem implements FileSystem {
 
   @Override
   public long seek(long inode, long offset, boolean wantsHole) {
-    data.flush(files.require(inode));
+    files.require(inode).commit();
     Attributes known = metadata.attributes(inode);
     if (FileTypes.isDense(known)) {
       return wantsHole ? known.getSizeBytes() : offset;
@@ -388,7 +386,7 @@ final class SharedFileSystem implements FileSystem {
   @Override
   public long copy(CopyRange range) {
     space.requireDisks(0);
-    data.flush(files.require(range.getSourceInode()));
+    files.require(range.getSourceInode()).commit();
     Operation.Builder operation = Operation.newBuilder().setCopyRange(range);
     return data.afterWrites(range.getTargetInode(), () -> committer.commit(operation))
         .getCopiedBytes();

@@ -62,9 +62,8 @@ public final class SharedMount implements FileSystemSource {
   private final SharedSession session;
   private final SharedCache cache;
   private final EntryLeases leases;
-  private final FileTable files = new FileTable();
-  private final KernelPages pages =
-      new KernelPages(inode -> isAlone() || files.find(inode) != null);
+  private final FileTable files;
+  private final KernelPages pages;
   private final ChangeFollower follower;
   private final Acknowledger acknowledger;
   private final Committer committer;
@@ -82,6 +81,8 @@ public final class SharedMount implements FileSystemSource {
 
   private SharedMount(SharedSession session, Settings settings) {
     this.session = session;
+    files = new FileTable(session, this::committer);
+    pages = new KernelPages(inode -> isAlone() || files.find(inode) != null);
     cache = new SharedCache(settings.cacheBytes());
     leases = new EntryLeases(cache);
     follower = new ChangeFollower(session, cache, leases, pages, files);
@@ -142,7 +143,7 @@ public final class SharedMount implements FileSystemSource {
    */
   public void connect(KernelCache kernel) {
     pages.connect((KernelChannel) kernel);
-    files.all().forEach(file -> pages.changed(file.inode, () -> true));
+    files.all().forEach(file -> pages.changed(file.number(), () -> true));
   }
 
   private void join(Duration limit) {
@@ -161,6 +162,10 @@ public final class SharedMount implements FileSystemSource {
       becomeAlone();
     }
     startThreads();
+  }
+
+  private Committer committer() {
+    return committer;
   }
 
   private void startThreads() {
@@ -219,7 +224,7 @@ public final class SharedMount implements FileSystemSource {
   @Override
   public long uncommittedBytes() {
     ExclusiveFileSystem alone = exclusive;
-    return alone == null ? files.bufferedBytes() : alone.uncommittedBytes();
+    return alone == null ? files.uncommittedBytes() : alone.uncommittedBytes();
   }
 
   @Override
@@ -273,7 +278,7 @@ public final class SharedMount implements FileSystemSource {
       if (alone != null) {
         alone.close();
       }
-      files.all().forEach(shared.data()::discard);
+      files.all().forEach(file -> file.inOrder(file::discard));
     } finally {
       mode.writeLock().unlock();
     }

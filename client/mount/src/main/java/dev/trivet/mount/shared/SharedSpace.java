@@ -4,9 +4,8 @@ import dev.trivet.errors.Errno;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.space.Allowance;
+import dev.trivet.mount.space.FreeSpace;
 import dev.trivet.posix.FileLimits;
-import dev.trivet.proto.api.VolumeResponse;
-import dev.trivet.proto.log.VolumeRecord;
 
 /**
  * Decides whether a write may be buffered. Other mounts use the same room, so each buffers only its
@@ -14,16 +13,12 @@ import dev.trivet.proto.log.VolumeRecord;
  * by the cluster before it returns. Thread-safe.
  */
 final class SharedSpace {
-  /** Shown as free when there is no quota and the nodes do not report their disks. */
-  private static final long UNKNOWN_FREE_BYTES = 1L << 50;
 
   private final SharedSession session;
   private final ChangeFollower follower;
   private final FileTable files;
   private final Allowance quota = new Allowance();
   private final Allowance disks = new Allowance();
-
-  private record Room(VolumeRecord volume, long quotaBytes, long diskBytes) {}
 
   SharedSpace(SharedSession session, ChangeFollower follower, FileTable files) {
     this.session = session;
@@ -51,7 +46,7 @@ final class SharedSpace {
     }
   }
 
-  private static void requireDisks(Room room, long bytes) {
+  private static void requireDisks(FreeSpace room, long bytes) {
     if (room.diskBytes() < bytes) {
       throw new ErrnoException(Errno.ENOSPC);
     }
@@ -67,14 +62,7 @@ final class SharedSpace {
 
   /** The smaller of the room in the quota and on the disks. Also renews this mount's share. */
   FileSystem.Usage usage() {
-    Room room = measure();
-    VolumeRecord volume = room.volume();
-    long free = Math.min(Math.min(room.quotaBytes(), room.diskBytes()), UNKNOWN_FREE_BYTES);
-    long total =
-        volume.getQuotaBytes() == 0
-            ? usedBytes(volume) + free
-            : Allowance.bounded(volume.getQuotaBytes());
-    return new FileSystem.Usage(total, free, volume.getInodeCount());
+    return measure().usage();
   }
 
   /** Makes the next write measure the room. */
@@ -82,27 +70,14 @@ final class SharedSpace {
     disks.lowerTo(0);
   }
 
-  private Room measure() {
+  private FreeSpace measure() {
     long quotaMark = quota.mark();
     long diskMark = disks.mark();
-    long buffered = files.bufferedBytes();
-    VolumeResponse response = session.volume();
-    VolumeRecord volume = response.getVolume();
-    long quotaFree =
-        volume.getQuotaBytes() == 0
-            ? Allowance.UNLIMITED
-            : Math.max(0, Allowance.bounded(volume.getQuotaBytes()) - usedBytes(volume));
-    long diskFree =
-        response.hasSpace()
-            ? Allowance.bounded(response.getSpace().getAvailableBytes())
-            : Allowance.UNLIMITED;
+    long buffered = files.uncommittedBytes();
+    FreeSpace room = FreeSpace.of(session.volume(), 0);
     long shares = 2L * Math.max(1, follower.status().getMountCount());
-    quota.measured(quotaMark, quotaFree / shares - buffered);
-    disks.measured(diskMark, diskFree / shares - buffered);
-    return new Room(volume, quotaFree, diskFree);
-  }
-
-  private static long usedBytes(VolumeRecord volume) {
-    return volume.getUsedBytes() + volume.getInodeCount() * FileLimits.INODE_BYTES;
+    quota.measured(quotaMark, room.quotaBytes() / shares - buffered);
+    disks.measured(diskMark, room.diskBytes() / shares - buffered);
+    return room;
   }
 }

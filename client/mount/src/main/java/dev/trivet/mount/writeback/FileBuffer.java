@@ -1,8 +1,10 @@
-package dev.trivet.mount;
+package dev.trivet.mount.writeback;
 
 import dev.trivet.mount.journal.DirtyRanges;
 import dev.trivet.mount.journal.FileRange;
 import dev.trivet.mount.journal.Payload;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,23 +16,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * The uncommitted content of one file, as layers over what the cluster has. From oldest to newest:
  * layers in the journal, sealed layers that wait to join it, and the dirty ranges that take writes.
- * Guarded by the cache's lock.
+ * Guarded by its file's lock.
  */
-final class FileBuffer {
+public final class FileBuffer {
   /** A sealed set of writes, or a truncation. */
-  static final class Layer {
+  public static final class Layer {
     private final DirtyRanges data;
     private final long truncatedTo;
 
     /** Null for a truncation. */
-    final @Nullable Payload payload;
+    public final @Nullable Payload payload;
 
     /** Completes when the layer is in the journal or discarded; replaced after a failure. */
     CompletableFuture<Void> joined = new CompletableFuture<>();
 
-    boolean isUploading;
-    boolean isUploaded;
-    long sequence;
+    boolean isSending;
+    boolean isSent;
+    public long sequence;
 
     private Layer(DirtyRanges data, long truncatedTo) {
       this.data = data;
@@ -38,18 +40,14 @@ final class FileBuffer {
       this.payload = data.isEmpty() ? null : new Payload(data.all());
     }
 
-    long end() {
+    public long end() {
       return data.end();
     }
 
-    long bytesFrom(long offset) {
+    public long bytesFrom(long offset) {
       return data.within(offset, Long.MAX_VALUE - offset).stream()
           .mapToLong(FileRange::length)
           .sum();
-    }
-
-    boolean needsUpload() {
-      return payload != null && !payload.fitsInline() && !isUploaded;
     }
   }
 
@@ -59,9 +57,9 @@ final class FileBuffer {
    * @param storedEnd the cluster's bytes are valid up to here; all beyond are zeros or in ranges
    * @param ranges to be laid over those bytes, oldest first
    */
-  record View(long storedEnd, List<FileRange> ranges) {
+  public record View(long storedEnd, List<FileRange> ranges) {
     /** Whether the ranges cover everything between two offsets. */
-    boolean covers(long from, long to) {
+    public boolean covers(long from, long to) {
       long at = from;
       for (FileRange range :
           ranges.stream().sorted(Comparator.comparingLong(FileRange::offset)).toList()) {
@@ -71,9 +69,21 @@ final class FileBuffer {
       }
       return at >= to;
     }
+
+    /**
+     * Completes a read: fills a part with zeros after its position, and lays the ranges over it.
+     *
+     * @param offset in the file of the part's first byte
+     */
+    public void layOver(ByteBuffer part, long offset) {
+      MemorySegment.ofBuffer(part).fill((byte) 0);
+      for (FileRange range : ranges) {
+        part.put((int) (range.offset() - offset), range.bytes(), 0, range.length());
+      }
+    }
   }
 
-  final Deque<Layer> journaled = new ArrayDeque<>(2);
+  public final Deque<Layer> journaled = new ArrayDeque<>(2);
   final Deque<Layer> waiting = new ArrayDeque<>(2);
   private DirtyRanges dirty = new DirtyRanges();
 
@@ -89,7 +99,7 @@ final class FileBuffer {
     this.storedSize = storedSize;
   }
 
-  DirtyRanges dirty() {
+  public DirtyRanges dirty() {
     return dirty;
   }
 
@@ -103,18 +113,18 @@ final class FileBuffer {
   }
 
   /** Adds a journaled truncation. Everything written before must be in the journal. */
-  Layer truncate(long size) {
+  public Layer truncate(long size) {
     Layer layer = new Layer(new DirtyRanges(), size);
     journaled.add(layer);
     return layer;
   }
 
   /** The oldest layer is committed. */
-  void removeCommitted() {
+  public void removeCommitted() {
     count(journaled.removeFirst().data, -1);
   }
 
-  void setStoredSize(long size) {
+  public void setStoredSize(long size) {
     storedSize = size;
   }
 
@@ -143,7 +153,7 @@ final class FileBuffer {
    * Must be taken before the cluster is read. Layers that are committed meanwhile are then applied
    * twice, which is harmless, and none is missed.
    */
-  View view(long offset, long length) {
+  public View view(long offset, long length) {
     List<FileRange> ranges = new ArrayList<>();
     long storedEnd = storedSize;
     for (Layer layer : journaled) {
@@ -178,7 +188,7 @@ final class FileBuffer {
   }
 
   /** The end of the data that is not in the journal; 0 if there is none. */
-  long unjournaledEnd() {
+  public long unjournaledEnd() {
     long end = dirty.end();
     for (Layer layer : waiting) {
       end = Math.max(end, layer.end());
@@ -191,7 +201,7 @@ final class FileBuffer {
     return sealedHeldBytes + dirty.heldBytes();
   }
 
-  long writtenBytes() {
+  public long writtenBytes() {
     return sealedWrittenBytes + dirty.writtenBytes();
   }
 }
