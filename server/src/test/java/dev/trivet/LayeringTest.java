@@ -25,6 +25,8 @@ final class LayeringTest {
           .definedBy("dev.trivet.lessor..")
           .layer("cleaner")
           .definedBy("dev.trivet.cleaner..")
+          .layer("journal")
+          .definedBy("dev.trivet.journal..")
           .layer("extents")
           .definedBy("dev.trivet.extents..")
           .layer("replicate")
@@ -45,18 +47,29 @@ final class LayeringTest {
           .mayOnlyBeAccessedByLayers("api", "node")
           .whereLayer("cleaner")
           .mayOnlyBeAccessedByLayers("node")
+          .whereLayer("journal")
+          .mayOnlyBeAccessedByLayers("api", "node")
           .whereLayer("extents")
           .mayOnlyBeAccessedByLayers("api", "cleaner", "node")
           .whereLayer("replicate")
-          .mayOnlyBeAccessedByLayers("api", "watch", "lessor", "cleaner", "extents", "node")
+          .mayOnlyBeAccessedByLayers(
+              "api", "watch", "lessor", "cleaner", "journal", "extents", "node")
           .whereLayer("state")
           .mayOnlyBeAccessedByLayers(
-              "api", "watch", "lessor", "cleaner", "extents", "replicate", "node")
+              "api", "watch", "lessor", "cleaner", "journal", "extents", "replicate", "node")
           .whereLayer("store")
           .mayOnlyBeAccessedByLayers(
-              "api", "watch", "lessor", "cleaner", "extents", "replicate", "state", "node")
+              "api",
+              "watch",
+              "lessor",
+              "cleaner",
+              "journal",
+              "extents",
+              "replicate",
+              "state",
+              "node")
           .whereLayer("peer")
-          .mayOnlyBeAccessedByLayers("api", "lessor", "extents", "replicate", "node")
+          .mayOnlyBeAccessedByLayers("api", "lessor", "journal", "extents", "replicate", "node")
           .because("a floor that knows the one above it can neither be tested nor replaced alone");
 
   @ArchTest

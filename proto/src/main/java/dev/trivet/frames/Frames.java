@@ -41,6 +41,9 @@ public final class Frames {
   /** Has an empty response. */
   public static final int PING = 3;
 
+  /** Carries a {@code JournalAppend}. The empty response says that it is on the disk. */
+  public static final int JOURNAL_APPEND = 16;
+
   private static final int MAX_ERROR_CHARS = 2000;
 
   private Frames() {}

@@ -50,6 +50,7 @@ import dev.trivet.api.port.Served;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
@@ -88,6 +89,7 @@ public final class ClientApi implements AutoCloseable {
   private static final Duration WATCH_IDLE = Duration.ofMinutes(1);
 
   private final Served served;
+  private final FrameRouter frames;
   private final WebConsole console;
   private final WatchService watches;
   private final Authentication authentication;
@@ -143,7 +145,9 @@ public final class ClientApi implements AutoCloseable {
       SpaceMonitor space,
       Monitoring monitoring,
       ObjectStore objects,
-      Credentials accessKeys) {
+      Credentials accessKeys,
+      FrameRouter frames) {
+    this.frames = frames;
     this.accessKeys = accessKeys;
     this.objects = objects;
     this.space = space;
@@ -188,6 +192,8 @@ public final class ClientApi implements AutoCloseable {
             floors.hub(), floors.events(), requirement, headers, watchIdle, authInterceptor);
     CommandLog log = authInterceptor.signing(floors.log());
     CommandLog patient = authInterceptor.signing(unsigned);
+    CommandLog volumeLog =
+        authInterceptor.signing(new JournalAwareLog(floors.log(), floors.membership()));
     KeyService keys =
         new KeyService(patient, floors.store(), headers, floors.limits(), authInterceptor);
     LeaseService leases =
@@ -259,9 +265,9 @@ public final class ClientApi implements AutoCloseable {
             monitoring.service(),
             new BlobsService(log, objects, authInterceptor),
             new ObjectsService(log, objects, authInterceptor, floors.limits(), headers::complete),
-            new VolumeSnapshotsService(log, floors.store(), authInterceptor),
+            new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
             new VolumesService(
-                log,
+                volumeLog,
                 floors.store(),
                 floors.extents(),
                 space,
@@ -324,7 +330,8 @@ public final class ClientApi implements AutoCloseable {
         space,
         monitoring,
         objects,
-        new StoredCredentials(unsigned, floors.store(), secretKeys));
+        new StoredCredentials(unsigned, floors.store(), secretKeys),
+        frames);
   }
 
   private static AdminService admin(
@@ -377,6 +384,11 @@ public final class ClientApi implements AutoCloseable {
   /** For the S3 port. */
   public Credentials accessKeys() {
     return accessKeys;
+  }
+
+  /** For adding frame types, before the port starts. */
+  public FrameRouter frames() {
+    return frames;
   }
 
   /** For the port. */

@@ -11,6 +11,7 @@ import dev.trivet.api.s3.S3Options;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.scrub.LocalScrub;
 import dev.trivet.api.scrub.ScrubService;
+import dev.trivet.api.volumes.JournalAppends;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.LocalExtents;
@@ -18,6 +19,8 @@ import dev.trivet.extents.MissingFetcher;
 import dev.trivet.extents.QuorumExtents;
 import dev.trivet.extents.Scrubber;
 import dev.trivet.extents.Sweeper;
+import dev.trivet.frames.Frames;
+import dev.trivet.journal.SegmentFiles;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.node.bootstrap.Bootstrap;
 import dev.trivet.node.bootstrap.BootstrapService;
@@ -191,6 +194,10 @@ public final class Node implements AutoCloseable {
             disk,
             options.isPeerPortOpen(),
             () -> new NodeReportService.Damage(fetcher.lostCount(), scrub.lastReport()));
+    SegmentFiles segments =
+        closer.add(
+            SegmentFiles.open(folder, identity.self().id(), () -> !disk.usage().isNearlyFull()));
+    JournalDuties journals = closer.add(new JournalDuties(replica, store, channels, segments));
     RecentActivity recent = new RecentActivity(identity.self().name(), InstantSource.system());
     if (options.isPeerPortOpen()) {
       LOG.warn(
@@ -207,6 +214,7 @@ public final class Node implements AutoCloseable {
             List.of(
                 replica.peerService(),
                 lessor.peerService(),
+                journals.service(),
                 new ExtentService(localExtents),
                 scrub,
                 recent,
@@ -216,6 +224,7 @@ public final class Node implements AutoCloseable {
     LeaderDuties duties =
         closer.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));
     duties.start();
+    journals.start();
     CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::isHere);
     closer.add(new Admissions(replica, replica, copies, store)).start();
     closer
@@ -270,6 +279,8 @@ public final class Node implements AutoCloseable {
     api.monitoring().add(new NodeMetrics(replica, fetcher, scrub, options.tls()));
     api.monitoring().add(scrubber::addMetrics);
     api.monitoring().add(cleaner::addMetrics);
+    api.monitoring().add(journals::addMetrics);
+    api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
     api.monitoring().limitNames(options.metricNameLimit());
     api.monitoring().reportSettings(NodeSettings.of(options));
     closer

@@ -16,6 +16,11 @@ public interface Membership {
   /** The members of the current configuration. */
   List<Member> members();
 
+  /** The members that vote. */
+  default List<Member> voters() {
+    return members().stream().filter(member -> member.role() == Member.Role.VOTER).toList();
+  }
+
   /** Nodes that have recently asked to join and are not members yet. */
   List<Member> waiting();
 

@@ -22,6 +22,7 @@ import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.requests.DeduplicationTable;
 import dev.trivet.state.snapshots.RestoreCommands;
+import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
@@ -213,6 +214,7 @@ public final class StateMachine {
       case SPACE_ALARM -> SpaceAlarms.set(context, command.getSpaceAlarm());
       case RAISE_FEATURE_LEVEL -> FeatureLevel.raise(context, command.getRaiseFeatureLevel());
       case CHANGE_SETTINGS -> Settings.change(context, command.getChangeSettings());
+      case JOURNAL -> JournalCommands.apply(context, command.getJournal());
       case MOVE_SLICES -> SliceMoves.move(context, command.getMoveSlices());
       case RECORD_DEAD_BYTES -> SliceMoves.recordDeadBytes(context, command.getRecordDeadBytes());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());

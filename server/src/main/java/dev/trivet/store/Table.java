@@ -61,6 +61,8 @@ public enum Table {
   /** Volume and inode that has no link any more but is held open. */
   ORPHAN(25, "orphan", Kind.REPLICATED),
   SESSION(26, "session", Kind.REPLICATED),
+  /** Whether it is closed, and volume id, to the volume's journal. From feature level 4 on. */
+  JOURNAL(110, "journal", Kind.REPLICATED),
   /** Id of a shared volume to its mounts. */
   VOLUME_MOUNTS(100, "volume-mounts", Kind.REPLICATED),
   /** Volume and position to a change that not every mount has acknowledged. */

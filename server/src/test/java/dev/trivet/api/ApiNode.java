@@ -10,12 +10,16 @@ import dev.trivet.api.etcd.Schemes;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.Served;
+import dev.trivet.api.volumes.JournalAppends;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.QuorumExtents;
+import dev.trivet.frames.Frames;
+import dev.trivet.journal.SegmentFiles;
 import dev.trivet.lessor.Lessor;
+import dev.trivet.node.JournalDuties;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
@@ -70,6 +74,8 @@ public final class ApiNode implements AutoCloseable {
   public final LocalExtents local;
   private final PeerChannels channels;
   private final PeerServer peerServer;
+  private final SegmentFiles segments;
+  private final JournalDuties journals;
   private final ClientApi api;
   private final ClientPort port;
 
@@ -105,6 +111,8 @@ public final class ApiNode implements AutoCloseable {
     NodeReportService report = new NodeReportService(replica, extents, disk, false);
     RecentActivity recent = new RecentActivity(self.name(), InstantSource.system());
     local.follow(replica::featureLevel);
+    segments = SegmentFiles.open(directory, self.id(), () -> !disk.usage().isNearlyFull());
+    journals = new JournalDuties(replica, store, channels, segments);
     peerServer =
         PeerServer.start(
             address(self.peerAddress()),
@@ -114,6 +122,7 @@ public final class ApiNode implements AutoCloseable {
             List.of(
                 replica.peerService(),
                 lessor.peerService(),
+                journals.service(),
                 new ExtentService(local),
                 recent,
                 report),
@@ -154,6 +163,8 @@ public final class ApiNode implements AutoCloseable {
         new Authentication(
             tokens, state::access, replica, store, replica.clock(), InstantSource.system());
     guard = users.guard();
+    api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
+    journals.start();
     port = new ClientPort(address(self.clientAddress()), api.served());
     port.start();
     channel =
@@ -198,6 +209,8 @@ public final class ApiNode implements AutoCloseable {
     hub.close();
     lessor.close();
     peerServer.close();
+    journals.close();
+    segments.close();
     replica.close();
     channels.close();
     local.close();

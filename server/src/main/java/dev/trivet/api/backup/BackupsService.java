@@ -27,6 +27,7 @@ import dev.trivet.proto.backup.RunUpdated;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.backup.BackupHistory;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.backup.content.BackupExport;
@@ -95,7 +96,6 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     ReplyStream.begin(
         observer,
         replies -> {
-          Calls.awaitBarrier(log.readBarrier());
           SnapshotHead head =
               SnapshotHead.newBuilder()
                   .setId(random.nextLong() | 1)
@@ -103,9 +103,8 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
                   .setTakenMillis(about.clock().millis())
                   .setVersion(about.version())
                   .build();
-          try (ReadView view = store.view()) {
-            BackupExport.read(view, head, replies::send);
-          }
+          new JournalBarrier(log, store)
+              .readClosed(view -> BackupExport.read(view, head, replies::send));
         });
   }
 

@@ -19,8 +19,12 @@ import dev.trivet.proto.api.SeekRequest;
 import dev.trivet.proto.api.SeekResponse;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.XattrList;
+import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.JournalBarrier;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.HoleSearch;
+import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.store.ReadView;
@@ -178,6 +182,7 @@ final class FileReads {
 
   private void download(Caller caller, ReadFileRequest request, Consumer<ByteString> sink) {
     awaitApplied(request.getMinIndex());
+    awaitJournal(caller, request.getSessionId(), request.getVolume());
     new FileDownload(store, extents, caller, request, sink).send();
   }
 
@@ -187,8 +192,23 @@ final class FileReads {
 
   private <A> A read(long minIndex, long sessionId, String volume, Function<VolumeView, A> query) {
     awaitApplied(minIndex);
+    awaitJournal(authInterceptor.caller(), sessionId, volume);
     try (ReadView view = store.view()) {
       return query.apply(ReadableFiles.of(authInterceptor.caller(), view, sessionId, volume));
+    }
+  }
+
+  /** A reader without a session must see what the volume's mount has fsynced. */
+  private void awaitJournal(Caller caller, long sessionId, String volume) {
+    if (sessionId != 0 || SnapshotName.parse(volume).existing() != null) {
+      return;
+    }
+    JournalRecord journal;
+    try (ReadView view = store.view()) {
+      journal = Journals.unclosed(view, ReadableFiles.of(caller, view, 0, volume).id());
+    }
+    if (journal != null) {
+      new JournalBarrier(log, store).close(journal);
     }
   }
 

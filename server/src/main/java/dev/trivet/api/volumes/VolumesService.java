@@ -369,6 +369,9 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
                     .addAllOperations(request.getOperationsList())
                     .setUploadBeganMillis(request.getUploadBeganMillis())
                     .setSequence(request.getSequence()));
+    if (request.hasCheckpoint()) {
+      command.getMutateVolumeBuilder().setCheckpoint(request.getCheckpoint());
+    }
     Calls.answer(
         observer,
         submit(command)
@@ -392,6 +395,9 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setSpace(space.space());
     if (result.hasOwnChange()) {
       response.setOwnChange(result.getOwnChange());
+    }
+    if (result.hasJournal()) {
+      response.setJournal(result.getJournal());
     }
     if (result.hasQuotaBytes()) {
       response.setQuotaBytes(result.getQuotaBytes());

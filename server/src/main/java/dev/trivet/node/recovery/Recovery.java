@@ -4,6 +4,8 @@ import dev.trivet.api.scrub.StoredData;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.LocalExtents;
+import dev.trivet.journal.OfflineReplay;
+import dev.trivet.journal.SegmentFiles;
 import dev.trivet.node.bootstrap.DataDirectory;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.IdentityFile;
@@ -11,6 +13,7 @@ import dev.trivet.node.bootstrap.InitialMember.Addresses;
 import dev.trivet.node.generation.GenerationFile;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.etcd.CompactionRequest;
+import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.recovery.GenerationRecord;
 import dev.trivet.proto.recovery.RecoveryReport;
 import dev.trivet.proto.scrub.AffectedData;
@@ -19,9 +22,11 @@ import dev.trivet.state.StateMachine;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.keys.KeyCommands;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.SessionCommands;
+import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Folders;
@@ -44,6 +49,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
@@ -156,10 +162,13 @@ public final class Recovery implements AutoCloseable {
     OfflineLog log = new OfflineLog(directory, former.clusterId());
     Path parent = Files.exists(directory.resolve(StagedParts.EXTENTS)) ? directory : staged;
     try (LocalExtents extents = LocalExtents.open(parent.resolve(StagedParts.EXTENTS));
-        Store store = openCopy(log)) {
-      OfflineLog.Replay replay = log.replayInto(new StateMachine(store, extents));
+        Store store = openCopy(log);
+        SegmentFiles segments = SegmentFiles.open(directory, former.self().id(), () -> false)) {
+      StateMachine state = new StateMachine(store, extents);
+      OfflineLog.Replay replay = log.replayInto(state);
       describe(replay);
-      conclude(store, replay.last(), revisionBump);
+      warnOfJournals(store);
+      conclude(store, OfflineReplay.closeAll(state, replay.last(), segments), revisionBump);
       findMissing(store, extents);
       new OfflineLog(staged, next.clusterId()).startFrom(store);
     }
@@ -249,6 +258,18 @@ public final class Recovery implements AutoCloseable {
                       .formatted(member.peerAddress(), member.name())
                   + " do not recover: start this node instead");
         }
+      }
+    }
+  }
+
+  private void warnOfJournals(Store store) {
+    try (ReadView view = store.view()) {
+      for (JournalRecord journal : Journals.unclosed(view)) {
+        report.addWarnings(
+            "volume %s was being written, and lacks any fsyncs that had reached only the other members"
+                .formatted(
+                    Objects.requireNonNull(VolumeQueries.volume(view, journal.getVolumeId()))
+                        .getName()));
       }
     }
   }

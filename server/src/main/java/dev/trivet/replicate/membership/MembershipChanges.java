@@ -52,6 +52,7 @@ public final class MembershipChanges implements Membership {
   private final RaftServer server;
   private final RaftServer.Division division;
   private final PendingJoins pendingJoins;
+  private final Runnable closeJournals;
 
   /** A voter that is unresponsive for longer than this does not count towards a majority. */
   private final long maxSilenceMillis;
@@ -66,6 +67,19 @@ public final class MembershipChanges implements Membership {
       RaftServer.Division division,
       PendingJoins pendingJoins,
       ReplicaConfig config) {
+    this(server, division, pendingJoins, config, () -> {});
+  }
+
+  /**
+   * @param closeJournals as {@link dev.trivet.replicate.JournalBarrier#closeAll}
+   */
+  public MembershipChanges(
+      RaftServer server,
+      RaftServer.Division division,
+      PendingJoins pendingJoins,
+      ReplicaConfig config,
+      Runnable closeJournals) {
+    this.closeJournals = closeJournals;
     this.server = server;
     this.division = division;
     this.pendingJoins = pendingJoins;
@@ -224,14 +238,25 @@ public final class MembershipChanges implements Membership {
             return null;
           }
           requireMajorityAnswers(change);
-          return server.setConfigurationAsync(
-              new SetConfigurationRequest(
-                  client,
-                  division.getId(),
-                  division.getMemberId().getGroupId(),
-                  lastCall.incrementAndGet(),
-                  change.arguments(configuration)));
+          // So a journal's holders are at most one change behind the voters, and every majority of
+          // the voters can recover it.
+          return CompletableFuture.runAsync(closeJournals, Thread::startVirtualThread)
+              .thenCompose(_ -> send(change.arguments(configuration)));
         });
+  }
+
+  private CompletableFuture<RaftClientReply> send(SetConfigurationRequest.Arguments arguments) {
+    try {
+      return server.setConfigurationAsync(
+          new SetConfigurationRequest(
+              client,
+              division.getId(),
+              division.getMemberId().getGroupId(),
+              lastCall.incrementAndGet(),
+              arguments));
+    } catch (IOException | RuntimeException e) {
+      throw MembershipFailures.notBegun(e);
+    }
   }
 
   private CompletableFuture<Void> exclusively(Request request) {

@@ -23,6 +23,7 @@ final class MembershipFailures {
   /** For a change that may have been logged. */
   static TrivetException begun(Throwable cause) {
     return switch (cause) {
+      case TrivetException notBegun -> notBegun;
       case NotLeaderException _ ->
           ErrorCode.OUTCOME_UNKNOWN.exception("leadership was lost during the change", cause);
       case TimeoutException _ ->

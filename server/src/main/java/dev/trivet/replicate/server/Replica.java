@@ -12,6 +12,7 @@ import dev.trivet.proto.peer.StandingResponse;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
+import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
 import dev.trivet.replicate.MembershipListener;
@@ -50,6 +51,7 @@ import dev.trivet.replicate.transport.LeaderFailureDetector;
 import dev.trivet.replicate.transport.RaftTransport;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.Folders;
+import dev.trivet.store.Store;
 import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -147,7 +149,12 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
             replicated::failUnlessClosing);
     this.membership =
         new ForwardedMembership(
-            new MembershipChanges(server, division, pendingJoins, config),
+            new MembershipChanges(
+                server,
+                division,
+                pendingJoins,
+                config,
+                new JournalBarrier(this, behind.store)::closeAll),
             peerClient,
             this::leadership,
             this::readBarrier);
@@ -167,7 +174,8 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
       AppliedIndex applied,
       HashHistory hashes,
       Appenders appenders,
-      CommandGate gate) {}
+      CommandGate gate,
+      Store store) {}
 
   /**
    * Starts the replica from its data directory.
@@ -267,7 +275,8 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
                 applied,
                 hashes,
                 appenders,
-                new CommandGate(state::featureLevel, config.initialFeatureLevel())),
+                new CommandGate(state::featureLevel, config.initialFeatureLevel()),
+                state.store()),
             peers,
             pendingJoins,
             replicaTimings.watchEvery());

@@ -135,6 +135,7 @@ public final class Permissions {
           MAINTAIN_OBJECTS,
           MOVE_SLICES,
           RECORD_DEAD_BYTES,
+          JOURNAL,
           GIVE_UP_PLACE,
           ISSUE_TOKEN,
           RENEW_TOKEN ->

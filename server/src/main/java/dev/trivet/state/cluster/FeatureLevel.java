@@ -5,6 +5,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
+import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RaiseFeatureLevel;
 import dev.trivet.state.entry.Counter;
@@ -31,8 +32,11 @@ public final class FeatureLevel {
   /** Limits on one command's work in apply, and the other commands and fields of version 0.3. */
   public static final int BOUNDED_COMMANDS = 3;
 
+  /** Journals beside the Raft log. */
+  public static final int REPLICATED_JOURNAL = 4;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = BOUNDED_COMMANDS;
+  public static final int HIGHEST = REPLICATED_JOURNAL;
 
   private FeatureLevel() {}
 
@@ -77,13 +81,8 @@ public final class FeatureLevel {
                   && !command.getUpdateVolume().hasShared()
               ? STORAGE_CONTROL
               : EXTENDED_STORAGE;
-      case MUTATE_VOLUME ->
-          command.getMutateVolume().getFinishInodesCount() > 0
-              ? BOUNDED_COMMANDS
-              : command.getMutateVolume().getOperationsList().stream()
-                  .mapToInt(FeatureLevel::requiredBy)
-                  .max()
-                  .orElse(0);
+      case MUTATE_VOLUME -> requiredBy(command.getMutateVolume());
+      case JOURNAL -> REPLICATED_JOURNAL;
       default -> 0;
     };
   }
@@ -102,6 +101,15 @@ public final class FeatureLevel {
   private static boolean usesMonthlySnapshots(Command command) {
     return command.getCreateVolume().getSnapshotSchedule().getMonthly() != 0
         || command.getUpdateVolume().getSnapshotSchedule().getMonthly() != 0;
+  }
+
+  private static int requiredBy(MutateVolume command) {
+    if (command.hasCheckpoint() || command.hasVoters()) {
+      return REPLICATED_JOURNAL;
+    }
+    return command.getFinishInodesCount() > 0
+        ? BOUNDED_COMMANDS
+        : command.getOperationsList().stream().mapToInt(FeatureLevel::requiredBy).max().orElse(0);
   }
 
   private static int requiredBy(Operation operation) {

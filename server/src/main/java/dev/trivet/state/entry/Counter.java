@@ -54,7 +54,13 @@ public enum Counter {
   /** How long a removed volume stays in the trash. */
   TRASH_RETENTION_MILLIS("trash-retention", 24 * 3_600_000L),
   /** How many volumes are in the trash. */
-  TRASH_COUNT("trash-count", 0);
+  TRASH_COUNT("trash-count", 0),
+  /** The last epoch given to a journal. */
+  JOURNAL_EPOCH("journal-epoch", 0),
+  /** The log index at which all journals were last sealed. */
+  JOURNALS_SEALED_INDEX("journals-sealed-index", 0),
+  /** No journal is opened before this log time. */
+  JOURNALS_PAUSED_UNTIL("journals-paused-until", 0);
 
   @SuppressWarnings(
       "ImmutableEnumChecker") // Filled once, in the constructor, and never handed out to be

@@ -6,6 +6,7 @@ import dev.trivet.proto.log.RequestAnswer;
 import dev.trivet.proto.log.RequestId;
 import dev.trivet.state.entry.DeepMessages;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.store.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -77,6 +78,10 @@ public final class DeduplicationTable {
       }
     }
     Outcome outcome = work.get();
+    if (Journals.isWaiting(outcome)) {
+      // Not recorded, because the request is repeated with the same id.
+      return outcome;
+    }
     RequestAnswer.Builder answer = RequestAnswer.newBuilder().setSequence(id.getSequence());
     if (outcome.getSerializedSize() <= MAX_ANSWER_BYTES) {
       answer.setOutcome(outcome);

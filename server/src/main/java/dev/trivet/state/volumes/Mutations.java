@@ -60,7 +60,9 @@ public final class Mutations {
     MountTable mounts =
         session.getIsShared() ? new MountTable(context, session.getVolumeId()) : null;
     if (command.getSequence() == 0) {
-      return isThrottled(mounts) ? THROTTLED : apply(context, session, mounts, command);
+      return isThrottled(mounts)
+          ? THROTTLED
+          : JournalCommands.mutate(context, session, mounts, command);
     }
     byte[] answerRow = VolumeRows.number(session.getSessionId());
     LastMutation last =
@@ -76,7 +78,8 @@ public final class Mutations {
               + " comes too late: the session's last is "
               + Long.toUnsignedString(last.getSequence()));
     }
-    Outcome outcome = isThrottled(mounts) ? THROTTLED : apply(context, session, mounts, command);
+    Outcome outcome =
+        isThrottled(mounts) ? THROTTLED : JournalCommands.mutate(context, session, mounts, command);
     if (outcome.getRefusal().getCode().equals(ErrorCode.TOO_MANY_REQUESTS.name())) {
       // Not remembered, because the mount retries with the same number.
       return outcome;
@@ -128,7 +131,7 @@ public final class Mutations {
   /**
    * @param mounts null unless the session is shared
    */
-  private static Outcome apply(
+  static Outcome apply(
       EntryContext context,
       SessionRecord session,
       @Nullable MountTable mounts,
@@ -218,7 +221,7 @@ public final class Mutations {
             + ObjectCommands.MAX_UPLOAD_AGE_MILLIS / 1000);
   }
 
-  private static boolean namesExtents(MutateVolume command) {
+  static boolean namesExtents(MutateVolume command) {
     for (Operation operation : command.getOperationsList()) {
       for (Slice slice : operation.getWrite().getSlicesList()) {
         if (slice.hasExtent()) {

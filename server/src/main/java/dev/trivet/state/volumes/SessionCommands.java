@@ -11,6 +11,7 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Cursor;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: a volume has one exclusive session, or only shared ones, which its {@link
  * MountTable} lists; its row names the oldest; each session has one row in the expiry index, at its
- * expiry.
+ * expiry, unless it is ending: then it only waits for its journal to be closed.
  */
 public final class SessionCommands {
   public static final long MIN_TTL_MILLIS = 1_000;
@@ -153,10 +154,8 @@ public final class SessionCommands {
   /** Closing a session that has already ended succeeds. */
   public static Outcome closeSession(EntryContext context, CloseSession command) {
     SessionRecord session = VolumeQueries.session(context.rows(), command.getSessionId());
-    if (session != null) {
-      end(context, session);
-    }
-    return VolumeCommands.DONE;
+    Outcome waiting = session == null ? null : endAll(context, List.of(session));
+    return waiting == null ? VolumeCommands.DONE : waiting;
   }
 
   /** Ends an expired session. */
@@ -172,7 +171,11 @@ public final class SessionCommands {
   public static void extendAll(EntryContext context) {
     try (Cursor cursor = context.rows().scan(Table.SESSION, new byte[0], null)) {
       while (cursor.next()) {
-        extend(context, VolumeRows.parse(Table.SESSION, cursor.value(), SessionRecord.parser()));
+        SessionRecord session =
+            VolumeRows.parse(Table.SESSION, cursor.value(), SessionRecord.parser());
+        if (!session.getIsEnding()) {
+          extend(context, session);
+        }
       }
     }
   }
@@ -203,8 +206,7 @@ public final class SessionCommands {
         return inUse(context, volume, session);
       }
     }
-    sessions.forEach(session -> end(context, session));
-    return null;
+    return endAll(context, sessions);
   }
 
   /** Null if another shared session can be added. Expired sessions are ended. */
@@ -220,8 +222,7 @@ public final class SessionCommands {
           ErrorCode.VOLUME_IN_USE,
           "volume " + volume.getName() + " has " + sessions.size() + " mounts, which is the limit");
     }
-    ending.forEach(session -> end(context, session));
-    return null;
+    return endAll(context, ending);
   }
 
   private static Outcome inUse(EntryContext context, VolumeRecord volume, SessionRecord session) {
@@ -241,18 +242,41 @@ public final class SessionCommands {
    * there was no leader, mounts could not renew.
    */
   private static boolean isOver(EntryContext context, SessionRecord session) {
-    return session.getExpiresMillis() <= context.timeMillis()
-        && context.get(Counter.LEADERSHIP_TERM) == context.position().term();
+    return session.getIsEnding()
+        || (session.getExpiresMillis() <= context.timeMillis()
+            && context.get(Counter.LEADERSHIP_TERM) == context.position().term());
   }
 
-  private static void end(EntryContext context, SessionRecord session) {
+  /** Null unless one of the sessions still waits for its journal. */
+  private static @Nullable Outcome endAll(EntryContext context, List<SessionRecord> sessions) {
+    Outcome waiting = null;
+    for (SessionRecord session : sessions) {
+      if (!end(context, session)) {
+        waiting = Mutations.refuse(Journals.waiting(session.getVolume()));
+      }
+    }
+    return waiting;
+  }
+
+  /** Returns false if the session is only fenced for now. The close of its journal then ends it. */
+  private static boolean end(EntryContext context, SessionRecord session) {
     long id = session.getSessionId();
+    DueTable.remove(context, DueTable.Kind.SESSION, id, session.getExpiresMillis());
+    if (!Journals.release(context, session)) {
+      context
+          .rows()
+          .put(
+              Table.SESSION,
+              VolumeRows.number(id),
+              session.toBuilder().setIsEnding(true).build().toByteArray());
+      return false;
+    }
     context.rows().delete(Table.SESSION, VolumeRows.number(id));
     context.rows().delete(Table.SESSION_ANSWER, VolumeRows.number(id));
-    DueTable.remove(context, DueTable.Kind.SESSION, id, session.getExpiresMillis());
+
     if (session.getSnapshotGeneration() != 0) {
       SnapshotSessions.ended(context, session);
-      return;
+      return true;
     }
     if (session.getIsShared()) {
       changeMounts(context, session.getVolumeId(), mounts -> mounts.remove(id));
@@ -260,6 +284,7 @@ public final class SessionCommands {
       setSession(context, session.getVolumeId(), 0);
     }
     Sweep.session(context, session.getVolumeId(), id);
+    return true;
   }
 
   private static void changeMounts(

@@ -13,6 +13,7 @@ import dev.trivet.proto.volumes.SnapshotList;
 import dev.trivet.proto.volumes.SnapshotPeriod;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +68,7 @@ public final class SnapshotCommands {
       requireRoom(volume, command.getName());
       volumes.add(volume);
     }
+    Journals.requireClosed(context, volumes);
     return outcome(volumes.stream().map(volume -> take(volume, command.getName())).toList());
   }
 

@@ -19,7 +19,7 @@ public record SnapshotName(String volume, @Nullable String snapshot) {
   }
 
   /** The name of an existing snapshot; null if the present state is meant. */
-  @Nullable String existing() {
+  public @Nullable String existing() {
     return NOW.equals(snapshot) ? null : snapshot;
   }
 }

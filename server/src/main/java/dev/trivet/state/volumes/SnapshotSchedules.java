@@ -8,6 +8,7 @@ import dev.trivet.proto.volumes.SnapshotSchedule;
 import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import java.time.OffsetDateTime;
@@ -66,6 +67,11 @@ public final class SnapshotSchedules {
     long now = context.timeMillis();
     if (volume.getSnapshots().getRollbackGeneration() != 0) {
       runAt(context, volume, now + RETRY_MILLIS);
+      return;
+    }
+    if (Journals.unclosed(context.rows(), volumeId) != null) {
+      Journals.pause(context, volumeId);
+      runAt(context, volume, now + Journals.PAUSE_MILLIS / 4);
       return;
     }
     runAt(context, volume, (now / HOUR_MILLIS + 1) * HOUR_MILLIS);

@@ -6,8 +6,10 @@ import dev.trivet.proto.volumes.SnapshotPeriod;
 import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Rows;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -55,7 +57,7 @@ final class Snapshots {
   }
 
   /**
-   * Adds a user to a snapshot, or to a new temporary one. Changes nothing if it throws.
+   * Adds a user to a snapshot, or to a new temporary one. Changes no snapshot if it throws.
    *
    * @throws dev.trivet.errors.TrivetException if there is no such snapshot, or no room for a user
    */
@@ -66,6 +68,7 @@ final class Snapshots {
       return acquire(context, VolumeView.requireSnapshot(context.rows(), volume, existing));
     }
     Rollback.requireNone(volume);
+    Journals.requireClosed(context, List.of(volume));
     return acquire(
         context, take(context, volume.getId(), "", SnapshotPeriod.SNAPSHOT_PERIOD_MANUAL));
   }

@@ -1,0 +1,205 @@
+package dev.trivet.state.journals;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.journal.JournalRecord;
+import dev.trivet.proto.journal.JournalRecord.State;
+import dev.trivet.proto.journal.JournalVoters;
+import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.entry.Counter;
+import dev.trivet.state.entry.EntryContext;
+import dev.trivet.store.Cursor;
+import dev.trivet.store.Rows;
+import dev.trivet.store.Table;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The journals' rows and their transitions: open, sealed, closed.
+ *
+ * <p>Invariants: a volume has at most one row, which belongs to one of its sessions. An epoch is
+ * opened once, and its state only moves forward.
+ */
+public final class Journals {
+  /** In the cluster. Further mounts commit through Raft. */
+  public static final int MAX_UNCLOSED = 64;
+
+  /** How long journals stay closed for a command that is about to be repeated. */
+  public static final long PAUSE_MILLIS = 1_000;
+
+  private static final String WAITING = "waiting for the journal of volume ";
+
+  // The first byte of a key, so that the few unclosed journals can be listed.
+  private static final byte UNCLOSED = 0;
+  private static final byte CLOSED = 1;
+
+  private Journals() {}
+
+  /** The volume's journal in any state. */
+  public static @Nullable JournalRecord find(Rows rows, long volumeId) {
+    JournalRecord unclosed = unclosed(rows, volumeId);
+    return unclosed != null ? unclosed : read(rows, key(CLOSED, volumeId));
+  }
+
+  /**
+   * The volume's journal if it is open or sealed, so that it may have entries that the rows lack.
+   */
+  public static @Nullable JournalRecord unclosed(Rows rows, long volumeId) {
+    return read(rows, key(UNCLOSED, volumeId));
+  }
+
+  /** All journals that are open or sealed. */
+  public static List<JournalRecord> unclosed(Rows rows) {
+    List<JournalRecord> journals = new ArrayList<>();
+    try (Cursor cursor = rows.scan(Table.JOURNAL, new byte[] {UNCLOSED}, new byte[] {CLOSED})) {
+      while (cursor.next()) {
+        journals.add(parse(cursor.value()));
+      }
+    }
+    return journals;
+  }
+
+  /**
+   * Starts an epoch.
+   *
+   * @return null if the volume must not get a new journal now
+   */
+  public static @Nullable JournalRecord open(
+      EntryContext context, SessionRecord session, JournalVoters voters, long applied) {
+    JournalRecord previous = find(context.rows(), session.getVolumeId());
+    long now = context.timeMillis();
+    if ((previous != null
+            && (previous.getState() != State.CLOSED || now < previous.getPausedUntilMillis()))
+        || now < context.get(Counter.JOURNALS_PAUSED_UNTIL)
+        || voters.getIdsCount() == 0
+        || voters.getLogIndex() < context.get(Counter.JOURNALS_SEALED_INDEX)
+        || unclosed(context.rows()).size() >= MAX_UNCLOSED) {
+      return null;
+    }
+    context.rows().delete(Table.JOURNAL, key(CLOSED, session.getVolumeId()));
+    return write(
+        context,
+        JournalRecord.newBuilder()
+            .setVolumeId(session.getVolumeId())
+            .setSessionId(session.getSessionId())
+            .setEpoch(context.next(Counter.JOURNAL_EPOCH))
+            .addAllHolders(voters.getIdsList())
+            .addAllAddresses(voters.getAddressesList())
+            .setState(State.OPEN)
+            .setApplied(applied)
+            .setUpdatedMillis(now));
+  }
+
+  /**
+   * Records that the store contains the entries up to this one.
+   *
+   * @param isWanted whether the mount still uses the journal; the leader seals an idle one
+   */
+  public static JournalRecord advance(
+      EntryContext context, JournalRecord journal, long applied, boolean isWanted) {
+    JournalRecord.Builder changed = journal.toBuilder().setApplied(applied);
+    if (isWanted && journal.getState() == State.OPEN) {
+      changed.setUpdatedMillis(context.timeMillis());
+    }
+    return write(context, changed);
+  }
+
+  /** Stores a journal, sealed if it was open. The leader then replays and closes it. */
+  public static void seal(EntryContext context, JournalRecord.Builder journal) {
+    if (journal.getState() == State.OPEN) {
+      journal.setState(State.SEALED).setUpdatedMillis(context.timeMillis());
+    }
+    write(context, journal);
+  }
+
+  /** See {@code SealAllJournals}. */
+  public static void sealAll(EntryContext context) {
+    unclosed(context.rows()).forEach(journal -> seal(context, journal.toBuilder()));
+    context.set(Counter.JOURNALS_SEALED_INDEX, context.position().index());
+    context.set(Counter.JOURNALS_PAUSED_UNTIL, context.timeMillis() + PAUSE_MILLIS);
+  }
+
+  public static void close(EntryContext context, JournalRecord journal) {
+    context.rows().delete(Table.JOURNAL, key(UNCLOSED, journal.getVolumeId()));
+    write(context, journal.toBuilder().setState(State.CLOSED));
+  }
+
+  /**
+   * Removes the journal of a session that ends.
+   *
+   * @return false if the journal is not closed yet; it is sealed then
+   */
+  public static boolean release(EntryContext context, SessionRecord session) {
+    JournalRecord journal = find(context.rows(), session.getVolumeId());
+    if (journal == null || journal.getSessionId() != session.getSessionId()) {
+      return true;
+    }
+    if (journal.getState() != State.CLOSED) {
+      seal(context, journal.toBuilder());
+      return false;
+    }
+    context.rows().delete(Table.JOURNAL, key(CLOSED, journal.getVolumeId()));
+    return true;
+  }
+
+  /**
+   * For commands that need all that was fsynced to these volumes.
+   *
+   * @throws TrivetException {@link #waiting} unless all their journals are closed. They are then
+   *     sealed and paused, so that a repetition of the command succeeds.
+   */
+  public static void requireClosed(EntryContext context, List<VolumeRecord> volumes) {
+    for (VolumeRecord volume : volumes) {
+      if (unclosed(context.rows(), volume.getId()) != null) {
+        volumes.forEach(each -> pause(context, each.getId()));
+        throw waiting(volume.getName());
+      }
+    }
+  }
+
+  /** Seals the volume's journal, and delays its next one by {@link #PAUSE_MILLIS}. */
+  public static void pause(EntryContext context, long volumeId) {
+    JournalRecord journal = find(context.rows(), volumeId);
+    if (journal != null) {
+      seal(context, journal.toBuilder().setPausedUntilMillis(context.timeMillis() + PAUSE_MILLIS));
+    }
+  }
+
+  /** The rejection of a command that can be repeated once a sealed journal is closed. */
+  public static TrivetException waiting(String volume) {
+    return ErrorCode.TOO_MANY_REQUESTS.exception(WAITING + volume + " to be replayed");
+  }
+
+  public static boolean isWaiting(Outcome outcome) {
+    return outcome.hasRefusal() && outcome.getRefusal().getMessage().startsWith(WAITING);
+  }
+
+  private static JournalRecord write(EntryContext context, JournalRecord.Builder changed) {
+    JournalRecord journal = changed.build();
+    byte part = journal.getState() == State.CLOSED ? CLOSED : UNCLOSED;
+    context.rows().put(Table.JOURNAL, key(part, journal.getVolumeId()), journal.toByteArray());
+    return journal;
+  }
+
+  private static byte[] key(byte part, long volumeId) {
+    return ByteBuffer.allocate(9).put(part).putLong(volumeId).array();
+  }
+
+  private static @Nullable JournalRecord read(Rows rows, byte[] key) {
+    byte[] row = rows.get(Table.JOURNAL, key);
+    return row == null ? null : parse(row);
+  }
+
+  private static JournalRecord parse(byte[] row) {
+    try {
+      return JournalRecord.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the row of a journal cannot be read", e);
+    }
+  }
+}
