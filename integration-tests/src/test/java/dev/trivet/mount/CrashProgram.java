@@ -66,6 +66,13 @@ final class CrashProgram {
     }
   }
 
+  /** An fsync of a directory. */
+  void syncDirectory() {
+    state.changes().syncJournal();
+    model.drained();
+    model.endStep();
+  }
+
   /** What an unmount does. */
   void finish() {
     while (!handles.isEmpty()) {

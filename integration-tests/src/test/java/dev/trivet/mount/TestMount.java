@@ -1,6 +1,10 @@
 package dev.trivet.mount;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.FileTypes;
@@ -8,6 +12,8 @@ import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.Duration;
@@ -30,7 +36,7 @@ final class TestMount implements AutoCloseable {
 
   final MountState state;
   final FaultyChannel channel;
-  private final InProcessNode node;
+  private final TrivetClient client;
   private final VolumeSession session;
 
   TestMount(InProcessNode node, String volume) {
@@ -39,9 +45,29 @@ final class TestMount implements AutoCloseable {
 
   TestMount(
       InProcessNode node, String volume, MountState.Settings settings, FaultyChannel channel) {
-    this.node = node;
+    this(node.client(), volume, settings, channel, channel);
+  }
+
+  /** A mount with framed connections, which get no faults. */
+  static TestMount framed(TrivetClient client, String volume, MountState.Settings settings) {
+    FaultyChannel channel = new FaultyChannel(client.channel());
+    return new TestMount(
+        client,
+        volume,
+        settings,
+        channel,
+        Objects.requireNonNull(FrameClient.of(client.channel())).attachTo(channel));
+  }
+
+  private TestMount(
+      TrivetClient client,
+      String volume,
+      MountState.Settings settings,
+      FaultyChannel channel,
+      Channel outer) {
+    this.client = client;
     this.channel = channel;
-    session = VolumeSession.open(channel, volume, "test", Duration.ofMinutes(10), System::nanoTime);
+    session = VolumeSession.open(outer, volume, "test", Duration.ofMinutes(10), System::nanoTime);
     state = MountState.open(session, settings);
   }
 
@@ -138,10 +164,14 @@ final class TestMount implements AutoCloseable {
 
   /** For the cluster this is a crash of the mount: none of its later commands has an effect. */
   void crash() {
-    var _ =
-        VolumesGrpc.newBlockingStub(node.client().channel())
-            .closeSession(
-                CloseSessionRequest.newBuilder().setSessionId(session.calls().sessionId()).build());
+    CloseSessionRequest request =
+        CloseSessionRequest.newBuilder().setSessionId(session.calls().sessionId()).build();
+    // It is rejected until the session's journal is closed.
+    await()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .ignoreException(StatusRuntimeException.class)
+        .until(() -> VolumesGrpc.newBlockingStub(client.channel()).closeSession(request) != null);
   }
 
   /** Ends the mount without writing anything back. */

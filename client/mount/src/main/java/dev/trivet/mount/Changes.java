@@ -133,6 +133,23 @@ final class Changes {
     Futures.join(journal.whenCommitted(sequence));
   }
 
+  /** As {@link Journal#awaitDurable}. */
+  void awaitDurable(long sequence) {
+    journal.awaitDurable(sequence);
+  }
+
+  /** Waits until all that is in the journal now is durable. */
+  void syncJournal() {
+    awaitDurable(journal.lastSequence());
+  }
+
+  /** As {@link #drain}, but does not force a checkpoint, which follows within a second anyway. */
+  void drainUnlessReplicating() {
+    if (!journal.isReplicating()) {
+      drain();
+    }
+  }
+
   /** Waits until all that is in the journal now is committed. */
   void drain() {
     awaitCommit(journal.lastSequence());

@@ -159,10 +159,10 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
   @Override
   public void syncDirectory(long directory) {
     if (directory == FileTypes.ROOT) {
-      files.syncAll();
+      files.makeAllDurable();
     } else {
       files.awaitClosed(_ -> true);
-      state.changes().drain();
+      state.changes().syncJournal();
     }
   }
 

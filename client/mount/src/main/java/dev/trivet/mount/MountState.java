@@ -34,7 +34,7 @@ record MountState(
   static MountState open(VolumeSession session, Settings settings) {
     ReportedSpace reported = new ReportedSpace();
     StoredFiles store = new StoredFiles(session, reported::update);
-    Journal journal = Journal.start(store, settings.linger());
+    Journal journal = Journal.start(store, settings.linger(), session.frames());
     MetadataCache cache =
         new MetadataCache(store, journal::committedSequence, settings.cacheBytes());
     Changes changes = new Changes(cache, journal, settings.clock(), session::featureLevel);

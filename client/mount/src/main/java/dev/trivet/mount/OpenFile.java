@@ -90,7 +90,7 @@ final class OpenFile extends BufferedFile {
   /** Makes all earlier changes of this file durable, including its creation and its names. */
   void sync() {
     Futures.join(flush());
-    changes.awaitCommit(sequence());
+    changes.awaitDurable(sequence());
   }
 
   /** The journal entry of the last change. */

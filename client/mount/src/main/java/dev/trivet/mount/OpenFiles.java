@@ -167,9 +167,10 @@ final class OpenFiles extends BufferedFiles<OpenFile> {
   }
 
   /** The bytes are accepted, so a failure is for the next write, fsync or close to report. */
-  private static void writeBackQuietly(OpenFile file) {
+  private void writeBackQuietly(OpenFile file) {
     try {
-      file.sync();
+      Futures.join(file.flush());
+      changes.awaitCommit(file.sequence());
     } catch (TrivetException e) {
       LOG.debug(
           getMarker("OpenFiles.failed-to-write-back-inode"),
@@ -257,24 +258,29 @@ final class OpenFiles extends BufferedFiles<OpenFile> {
    * @throws TrivetException the first failure, after everything else was committed
    */
   void syncAll() {
-    writeBack(file -> !file.inode().isRemoved());
+    writeBack(file -> !file.inode().isRemoved(), changes::drain);
+  }
+
+  /** As {@link #syncAll}, but only waits until everything is durable. */
+  void makeAllDurable() {
+    writeBack(file -> !file.inode().isRemoved(), changes::syncJournal);
   }
 
   /** As {@link #syncAll}, but includes removed files, whose data counts against the quota. */
   void syncAccepted() {
-    writeBack(_ -> true);
+    writeBack(_ -> true, changes::drain);
   }
 
   /** As {@link #syncAll}, for the files that were dirty at the previous call too. */
   void writeBackOld() {
-    writeBack(file -> file.isOld() && !file.inode().isRemoved());
+    writeBack(file -> file.isOld() && !file.inode().isRemoved(), changes::drainUnlessReplicating);
   }
 
-  private void writeBack(Predicate<OpenFile> condition) {
+  private void writeBack(Predicate<OpenFile> condition, Runnable awaitJournal) {
     try {
       writeBack(condition, 1, file -> Futures.join(file.flush()));
     } finally {
-      changes.drain();
+      awaitJournal.run();
     }
   }
 

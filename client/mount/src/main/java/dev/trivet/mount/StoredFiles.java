@@ -8,7 +8,7 @@ import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.cache.MetadataSource;
-import dev.trivet.mount.journal.JournalTarget;
+import dev.trivet.mount.journal.CheckpointTarget;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.ReadDirectoryResponse;
@@ -17,6 +17,7 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Xattr;
+import dev.trivet.proto.journal.JournalCheckpoint;
 import dev.trivet.xattr.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -26,8 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The committed state of the volume: the RPCs behind the cache, the journal and file reads. */
-final class StoredFiles implements MetadataSource, JournalTarget {
+final class StoredFiles implements MetadataSource, CheckpointTarget {
   private static final Logger LOG = LoggerFactory.getLogger(StoredFiles.class);
+
+  private static final int REPLICATED_JOURNAL_LEVEL = 4;
 
   private final VolumeSession session;
   private final SessionCalls calls;
@@ -79,6 +82,30 @@ final class StoredFiles implements MetadataSource, JournalTarget {
     MutateResponse response = mutate(operations, uploadBeganMillis);
     onResponse.accept(response);
     return response.getResultsList();
+  }
+
+  @Override
+  public MutateResponse commit(
+      List<Operation> operations, long uploadBeganMillis, JournalCheckpoint checkpoint) {
+    MutateResponse response =
+        mutate(
+            MutateRequest.newBuilder()
+                .addAllOperations(operations)
+                .setUploadBeganMillis(uploadBeganMillis)
+                .setCheckpoint(checkpoint));
+    onResponse.accept(response);
+    return response;
+  }
+
+  @Override
+  public boolean supportsJournals() {
+    return session.featureLevel() >= REPLICATED_JOURNAL_LEVEL;
+  }
+
+  @Override
+  public @Nullable Attributes reload(long inode, long logIndex) {
+    session.changed(List.of(inode), logIndex);
+    return attributes(inode);
   }
 
   /** As {@link #commit}, with the whole response. */

@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.session.ClientSession;
 import dev.trivet.client.internal.session.SessionClock;
 import dev.trivet.client.internal.session.SessionGrant;
@@ -15,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The session of a mount: it waits through outages, and reads and uploads on a {@link DataPath}.
@@ -24,11 +26,13 @@ final class VolumeSession extends ClientSession {
   static final Duration MARGIN = Duration.ofSeconds(FileSystem.CACHE_SECONDS);
 
   private final DataPath data;
+  private final @Nullable FrameClient frames;
 
   private VolumeSession(
       Channel channel, SessionGrant grant, DataPath data, SessionRetries retries) {
     super(channel, grant, data::call, retries);
     this.data = data;
+    this.frames = FrameClient.of(channel);
   }
 
   /** Attaches to a volume for exclusive use, even if it is shared. */
@@ -92,6 +96,11 @@ final class VolumeSession extends ClientSession {
   /** As {@link DataPath#changed}. */
   void changed(List<Long> inodes, long logIndex) {
     data.changed(inodes, logIndex);
+  }
+
+  /** Null if the channel offers no framed connections. */
+  @Nullable FrameClient frames() {
+    return frames;
   }
 
   CallActivity activity() {

@@ -15,7 +15,7 @@ final class Batches {
   private static final long MAX_INLINE_BYTES = 1 << 20;
 
   /** Of the extent that the small payloads of a batch share. */
-  private static final long MAX_SHARED_BYTES = 2 << 20;
+  static final long MAX_SHARED_BYTES = 2 << 20;
 
   private Batches() {}
 
@@ -32,6 +32,12 @@ final class Batches {
   /** The first entries that fit in a command as they are. */
   static List<JournalEntry> firstCommand(List<JournalEntry> entries) {
     return entries.subList(0, countFitting(entries, MAX_INLINE_BYTES));
+  }
+
+  static boolean fitsCommand(MergedEntries merged) {
+    return merged.inlineBytes()
+            + merged.entries().stream().mapToLong(JournalEntry::xattrBytes).sum()
+        <= MAX_INLINE_BYTES;
   }
 
   private static int countFitting(Iterable<JournalEntry> entries, long maxBytes) {

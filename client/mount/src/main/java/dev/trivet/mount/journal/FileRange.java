@@ -11,4 +11,10 @@ public record FileRange(long offset, ByteBuffer bytes) {
   public long end() {
     return offset + length();
   }
+
+  /** The part between two offsets of the file. */
+  FileRange between(long from, long to) {
+    return new FileRange(
+        from, bytes.slice(bytes.position() + (int) (from - offset), (int) (to - from)));
+  }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.journal;
 
+import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.memory.Budget;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * The queue of uncommitted changes, and the callers that wait for it.
  *
  * <p>Entries are numbered from 1. They are sent when the oldest has waited for the linger time,
- * when they fill a command, or at once if a caller waits for a commit.
+ * when they fill a command, or at once if a caller waits for a commit. While a {@link
+ * JournalReplicator} serves the fsyncs, commands are only checkpoints, and are sent less often.
  *
  * <p>If the cluster has no space for an accepted entry, the journal <em>stalls</em>: it retries,
  * and meanwhile every wait fails with the cluster's error. Any other rejection of an accepted entry
@@ -38,9 +41,15 @@ public final class Journal implements AutoCloseable {
   /** The entries of all journals. One takes up to 2 KiB, with what it keeps in the cache. */
   private static final Budget ENTRIES = new Budget(Budget.heapPart(16, 32 << 20) / 2048, 32);
 
+  /** A checkpoint is due when its first entry has this age, or after a pause of this length. */
+  private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private record Waiter(long sequence, CompletableFuture<Void> future) {}
 
   private final long lingerNanos;
+  private final @Nullable JournalReplicator replicator;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition hasWork = lock.newCondition();
   private final Condition hasRoom = lock.newCondition();
@@ -53,6 +62,11 @@ public final class Journal implements AutoCloseable {
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
   private final Budget.Share share = ENTRIES.share();
   private long smallBytes;
+  private long unsentSmallBytes;
+
+  /** The last entry that only a commit can make durable. */
+  private long unreplicableSequence;
+
   private volatile long lastSequence;
   private volatile long committedSequence;
 
@@ -64,7 +78,8 @@ public final class Journal implements AutoCloseable {
 
   private boolean isClosed;
 
-  private Journal(Duration linger) {
+  private Journal(Duration linger, @Nullable FrameClient frames) {
+    this.replicator = frames == null ? null : new JournalReplicator(frames, this::replicableAfter);
     this.lingerNanos = linger.toNanos();
   }
 
@@ -74,9 +89,27 @@ public final class Journal implements AutoCloseable {
    * @param linger how long an entry waits for others to share its command
    */
   public static Journal start(JournalTarget target, Duration linger) {
-    Journal journal = new Journal(linger);
-    Thread.ofVirtual().name("volume-journal").start(new JournalSender(journal, target));
-    return journal;
+    return new Journal(linger, null).startSender(target, null);
+  }
+
+  /**
+   * As {@link #start(JournalTarget, Duration)}, for a journal that is replicated if there are
+   * framed connections.
+   */
+  public static Journal start(
+      CheckpointTarget target, Duration linger, @Nullable FrameClient frames) {
+    Journal journal = new Journal(linger, frames);
+    JournalReplicator replicator = journal.replicator;
+    return journal.startSender(
+        target,
+        replicator == null
+            ? null
+            : new Checkpoints(target, replicator::isWanted, replicator::update));
+  }
+
+  private Journal startSender(JournalTarget target, @Nullable Checkpoints checkpoints) {
+    Thread.ofVirtual().name("volume-journal").start(new JournalSender(this, target, checkpoints));
+    return this;
   }
 
   /**
@@ -118,7 +151,11 @@ public final class Journal implements AutoCloseable {
       unsent.add(entry);
       share.set(uncommitted.size());
       smallBytes += entry.smallBytes();
-      if (unsent.size() == 1 || isWorthSending()) {
+      unsentSmallBytes += entry.smallBytes();
+      if (!entry.isReplicable()) {
+        unreplicableSequence = entry.sequence;
+      }
+      if (unsent.size() == 1 || !entry.isReplicable() || isWorthSending()) {
         hasWork.signal();
       }
     }
@@ -147,6 +184,46 @@ public final class Journal implements AutoCloseable {
       waiters.add(waiter);
       hurry(sequence);
       return waiter.future();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits until the entries up to the given one would survive a crash. They may not be committed
+   * yet.
+   *
+   * @throws TrivetException as {@link #whenCommitted} fails
+   */
+  public void awaitDurable(long sequence) {
+    if (sequence > committedSequence && (replicator == null || !replicator.sync(sequence))) {
+      Futures.join(whenCommitted(sequence));
+    }
+  }
+
+  /** Whether fsyncs are currently served without a commit. */
+  public boolean isReplicating() {
+    return replicator != null && replicator.isWorking();
+  }
+
+  /** The entries that directly follow one, as far as they are replicable; none during a stall. */
+  List<JournalEntry> replicableAfter(long sequence) {
+    List<JournalEntry> found = new ArrayList<>();
+    lock.lock();
+    try {
+      if (error == null && sequence >= committedSequence) {
+        for (JournalEntry entry : uncommitted.reversed()) {
+          if (entry.sequence <= sequence) {
+            break;
+          }
+          if (entry.isReplicable()) {
+            found.add(entry);
+          } else {
+            found.clear();
+          }
+        }
+      }
+      return found.reversed();
     } finally {
       lock.unlock();
     }
@@ -206,7 +283,7 @@ public final class Journal implements AutoCloseable {
           var _ = hasWork.awaitNanos(lingerLeftNanos());
         }
       }
-      return Batches.removeFirst(unsent);
+      return nextBatch();
     } finally {
       lock.unlock();
     }
@@ -216,10 +293,16 @@ public final class Journal implements AutoCloseable {
   List<JournalEntry> poll() {
     lock.lock();
     try {
-      return isDue() ? Batches.removeFirst(unsent) : List.of();
+      return isDue() ? nextBatch() : List.of();
     } finally {
       lock.unlock();
     }
+  }
+
+  private List<JournalEntry> nextBatch() {
+    List<JournalEntry> batch = Batches.removeFirst(unsent);
+    unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
+    return batch;
   }
 
   private boolean isDue() {
@@ -230,11 +313,20 @@ public final class Journal implements AutoCloseable {
   }
 
   private boolean isWorthSending() {
-    return unsent.size() >= Batches.MAX_OPERATIONS || isFull();
+    return unsent.size() >= Batches.MAX_OPERATIONS
+        || unsentSmallBytes >= Batches.MAX_SHARED_BYTES
+        || isFull();
   }
 
   private long lingerLeftNanos() {
-    return lingerNanos - (System.nanoTime() - unsent.getFirst().appendedNanos);
+    long now = System.nanoTime();
+    long age = now - unsent.getFirst().appendedNanos;
+    if (!isReplicating() || unreplicableSequence >= unsent.getFirst().sequence) {
+      return lingerNanos - age;
+    }
+    return Math.max(
+        lingerNanos - age,
+        Math.min(CHECKPOINT_NANOS - age, PAUSE_NANOS - (now - unsent.getLast().appendedNanos)));
   }
 
   /** Whether a caller waits for an uncommitted entry. */
@@ -318,5 +410,8 @@ public final class Journal implements AutoCloseable {
       lock.unlock();
     }
     failed.forEach(future -> future.completeExceptionally(cause));
+    if (isFinal && replicator != null) {
+      replicator.close();
+    }
   }
 }

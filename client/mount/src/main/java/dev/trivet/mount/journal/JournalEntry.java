@@ -1,7 +1,11 @@
 package dev.trivet.mount.journal;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
+import dev.trivet.proto.files.Write;
+import dev.trivet.proto.journal.JournalOperations;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +23,10 @@ public final class JournalEntry {
   public interface Listener {
     Listener NONE = (_, _) -> {};
 
-    /** Gets the result of the first operation. Must not block. */
+    /**
+     * Gets the result of the first operation. Its attributes may include later accepted entries.
+     * After a replay, only writes and truncations have any. Must not block.
+     */
     void committed(long sequence, OperationResult result);
   }
 
@@ -73,14 +80,43 @@ public final class JournalEntry {
     return payload == null ? 0 : payload.rangeCount();
   }
 
-  /** Adds the operations to a command, with the payload's slices in the first. */
-  void addTo(List<Operation> command) {
-    int first = command.size();
-    command.addAll(operations);
-    if (payload != null) {
-      Operation.Builder write = operations.getFirst().toBuilder();
-      write.getWriteBuilder().addAllSlices(payload.slices());
-      command.set(first, write.build());
+  /** Whether holders may store it: it needs neither the cluster's decision nor an extent. */
+  boolean isReplicable() {
+    return decision == null && (payload == null || payload.inlineBytes() > 0);
+  }
+
+  /** The first operation, if that is a write. */
+  Write write() {
+    return operations.getFirst().getWrite();
+  }
+
+  /** The operations, with a payload's slices and at least this minimum size in the first. */
+  List<Operation> operationsWith(@Nullable Payload data, long minimumSize) {
+    if (data == null) {
+      return operations;
+    }
+    Write completed =
+        write().toBuilder()
+            .addAllSlices(data.slices())
+            .setMinimumSizeBytes(Math.max(minimumSize, write().getMinimumSizeBytes()))
+            .build();
+    List<Operation> all = new ArrayList<>(operations);
+    all.set(0, operations.getFirst().toBuilder().setWrite(completed).build());
+    return all;
+  }
+
+  /** As holders store it. */
+  ByteString encode() {
+    return JournalOperations.newBuilder()
+        .addAllOperations(operationsWith(payload, 0))
+        .build()
+        .toByteString();
+  }
+
+  void committed(OperationResult result) {
+    listener.committed(sequence, result);
+    if (decision != null) {
+      decision.complete(result);
     }
   }
 }

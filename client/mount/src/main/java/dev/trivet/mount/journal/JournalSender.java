@@ -8,7 +8,6 @@ import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -30,22 +29,31 @@ final class JournalSender implements Runnable {
   private static final Duration STALL_BACKOFF = Duration.ofMillis(500);
 
   /**
-   * @param upload of {@code shared}; null if nothing is shared
+   * @param upload of its small payloads; null if they are not shared
    */
   private record Batch(
-      List<JournalEntry> entries,
-      List<Payload> shared,
-      @Nullable CompletableFuture<WriteExtentResponse> upload) {}
+      MergedEntries merged, @Nullable CompletableFuture<WriteExtentResponse> upload) {
+    boolean isEmpty() {
+      return merged.entries().isEmpty();
+    }
+  }
 
   private final Journal journal;
   private final JournalTarget target;
+
+  /** Null if the journal is never replicated. */
+  private final @Nullable Checkpoints checkpoints;
 
   /** Limits shared uploads, including those that are no longer waited for. */
   private final Semaphore uploadPermits = new Semaphore(2);
 
   private boolean isStalled;
 
-  JournalSender(Journal journal, JournalTarget target) {
+  /** The last entry that is committed or rejected. */
+  private long finished;
+
+  JournalSender(Journal journal, JournalTarget target, @Nullable Checkpoints checkpoints) {
+    this.checkpoints = checkpoints;
     this.journal = journal;
     this.target = target;
   }
@@ -69,31 +77,26 @@ final class JournalSender implements Runnable {
 
   private void sendUntilClosed() throws InterruptedException {
     Batch batch = prepare(journal.take());
-    while (!batch.entries().isEmpty()) {
+    while (!batch.isEmpty()) {
       useSharedExtent(batch);
       // Without an upload to overlap, it is better to let the next batch grow.
       Batch next = prepare(batch.upload() == null ? List.of() : journal.poll());
-      send(batch.entries());
-      batch = next.entries().isEmpty() ? prepare(journal.take()) : next;
+      send(batch.merged());
+      batch = next.isEmpty() ? prepare(journal.take()) : next;
     }
   }
 
   private Batch prepare(List<JournalEntry> entries) {
-    List<Payload> small = new ArrayList<>();
-    long bytes = 0;
-    for (JournalEntry entry : entries) {
-      if (entry.payload != null && entry.payload.inlineBytes() > 0) {
-        small.add(entry.payload);
-        bytes += entry.payload.sizeBytes();
-      }
-    }
-    if (bytes <= Payload.INLINE_BYTES || journal.isUrgent() || !uploadPermits.tryAcquire()) {
-      return new Batch(entries, List.of(), null);
+    MergedEntries merged = new MergedEntries(entries);
+    if (merged.inlineBytes() <= Payload.INLINE_BYTES
+        || journal.isUrgent()
+        || !uploadPermits.tryAcquire()) {
+      return new Batch(merged, null);
     }
     return new Batch(
-        entries,
-        small,
-        CompletableFuture.supplyAsync(() -> upload(small), Thread::startVirtualThread));
+        merged,
+        CompletableFuture.supplyAsync(
+            () -> upload(merged.smallPayloads()), Thread::startVirtualThread));
   }
 
   private WriteExtentResponse upload(List<Payload> payloads) {
@@ -112,24 +115,44 @@ final class JournalSender implements Runnable {
     journal.awaitUnlessUrgent(upload, SHARED_UPLOAD_LIMIT);
     if (upload.state() == Future.State.SUCCESS) {
       long offset = 0;
-      for (Payload payload : batch.shared()) {
+      for (Payload payload : batch.merged().smallPayloads()) {
         payload.setExtent(upload.resultNow(), offset);
         offset += payload.sizeBytes();
       }
     }
   }
 
-  private void send(List<JournalEntry> entries) throws InterruptedException {
-    List<JournalEntry> rest = entries;
-    while (!rest.isEmpty()) {
-      List<JournalEntry> command = Batches.firstCommand(rest);
+  /**
+   * A shared extent is used only if the batch is one command: a first part could release it for
+   * good.
+   */
+  private void send(MergedEntries batch) throws InterruptedException {
+    for (List<JournalEntry> rest = unfinished(batch.entries());
+        !rest.isEmpty();
+        rest = unfinished(rest)) {
+      boolean isWhole = rest.size() == batch.entries().size() && Batches.fitsCommand(batch);
+      MergedEntries command = isWhole ? batch : new MergedEntries(Batches.firstCommand(rest));
       try {
         commit(command);
       } catch (TrivetException rejection) {
-        recover(command, rejection);
+        recover(command.entries(), rejection);
       }
-      rest = rest.subList(command.size(), rest.size());
     }
+  }
+
+  /** The entries that neither this thread nor the leader's replay has committed. */
+  private List<JournalEntry> unfinished(List<JournalEntry> entries) {
+    List<JournalEntry> rest = entries.stream().filter(entry -> entry.sequence > finished).toList();
+    int replayed = checkpoints == null ? 0 : checkpoints.adoptReplayed(rest);
+    if (replayed > 0) {
+      finish(rest.get(replayed - 1));
+    }
+    return rest.subList(replayed, rest.size());
+  }
+
+  private void finish(JournalEntry last) {
+    finished = last.sequence;
+    journal.advanceTo(finished);
   }
 
   /** Nothing of a rejected command was applied. Finds the entry that caused the rejection. */
@@ -142,15 +165,9 @@ final class JournalSender implements Runnable {
       retryAlone(command.getFirst(), rejection);
       return;
     }
-    // An extent must not be shared across commands: the first may release it for good.
-    for (JournalEntry entry : command) {
-      if (entry.payload != null && entry.payload.fitsInline()) {
-        entry.payload.replaceExtent(target);
-      }
-    }
     int half = command.size() / 2;
-    send(command.subList(0, half));
-    send(command.subList(half, command.size()));
+    send(new MergedEntries(command.subList(0, half)));
+    send(new MergedEntries(command.subList(half, command.size())));
   }
 
   private void retryAlone(JournalEntry entry, TrivetException first) throws InterruptedException {
@@ -161,7 +178,7 @@ final class JournalSender implements Runnable {
         isExpired = true;
       } else if (entry.decision != null && rejection.code() != ErrorCode.SESSION_EXPIRED) {
         entry.decision.completeExceptionally(rejection);
-        journal.advanceTo(entry.sequence);
+        finish(entry);
         return;
       } else {
         stall(rejection);
@@ -171,7 +188,7 @@ final class JournalSender implements Runnable {
           entry.payload.replaceExtent(target);
           isExpired = false;
         }
-        commit(List.of(entry));
+        commit(new MergedEntries(List.of(entry)));
         return;
       } catch (TrivetException e) {
         rejection = e;
@@ -196,28 +213,22 @@ final class JournalSender implements Runnable {
     Thread.sleep(STALL_BACKOFF);
   }
 
-  private void commit(List<JournalEntry> command) {
-    List<JournalEntry> entries = command.stream().filter(each -> !each.isCancelled()).toList();
-    List<Operation> operations = new ArrayList<>();
-    long began = Long.MAX_VALUE;
-    for (JournalEntry entry : entries) {
-      entry.addTo(operations);
-      began = entry.payload == null ? began : Math.min(began, entry.payload.uploadBeganMillis());
-    }
-    List<OperationResult> results =
-        entries.isEmpty()
-            ? List.of()
-            : target.commit(operations, began == Long.MAX_VALUE ? 0 : began);
-    isStalled = false;
-    int first = 0;
-    for (JournalEntry entry : entries) {
-      OperationResult result = results.get(first);
-      entry.listener.committed(entry.sequence, result);
-      if (entry.decision != null) {
-        entry.decision.complete(result);
+  /** Does nothing if it turns out that the leader has replayed some of the entries. */
+  private void commit(MergedEntries command) {
+    JournalEntry last = command.entries().getLast();
+    List<Operation> operations = command.operations();
+    if (!operations.isEmpty()) {
+      long began = command.uploadBeganMillis();
+      List<OperationResult> results =
+          checkpoints == null
+              ? target.commit(operations, began)
+              : checkpoints.commit(operations, began, last.sequence);
+      if (results == null) {
+        return;
       }
-      first += entry.operations.size();
+      command.committed(results);
     }
-    journal.advanceTo(command.getLast().sequence);
+    isStalled = false;
+    finish(last);
   }
 }

@@ -52,6 +52,10 @@ public final class Payload {
     return ranges.stream().map(FileRange::bytes).toList();
   }
 
+  List<FileRange> ranges() {
+    return ranges;
+  }
+
   int rangeCount() {
     return ranges.size();
   }

@@ -4,7 +4,9 @@
  *
  * <p>Start at {@link dev.trivet.mount.journal.Journal}. Entries are committed in the order in which
  * they were appended and each atomically, so after a crash the volume holds a prefix of the
- * journal. The journal is in memory only. The package knows nothing of the cache or the kernel.
+ * journal. An fsync waits for the commit, or until {@code JournalReplicator} has put the entries on
+ * a majority of the nodes' disks (docs/adr/0006). The package knows nothing of the cache or the
+ * kernel.
  */
 @NullMarked
 package dev.trivet.mount.journal;

@@ -24,6 +24,10 @@ public final class FileBuffer {
     private final DirtyRanges data;
     private final long truncatedTo;
 
+    // The bounds of the data. A read passes hundreds of layers between two checkpoints.
+    private final long start;
+    private final long end;
+
     /** Null for a truncation. */
     public final @Nullable Payload payload;
 
@@ -37,11 +41,14 @@ public final class FileBuffer {
     private Layer(DirtyRanges data, long truncatedTo) {
       this.data = data;
       this.truncatedTo = truncatedTo;
-      this.payload = data.isEmpty() ? null : new Payload(data.all());
+      List<FileRange> ranges = data.all();
+      this.payload = ranges.isEmpty() ? null : new Payload(ranges);
+      this.start = ranges.isEmpty() ? 0 : ranges.getFirst().offset();
+      this.end = data.end();
     }
 
     public long end() {
-      return data.end();
+      return end;
     }
 
     public long bytesFrom(long offset) {
@@ -160,7 +167,7 @@ public final class FileBuffer {
       if (layer.payload == null) {
         storedEnd = Math.min(storedEnd, layer.truncatedTo);
         cut(ranges, layer.truncatedTo);
-      } else {
+      } else if (layer.start - offset < length && offset < layer.end) {
         ranges.addAll(layer.data.within(offset, length));
       }
     }
