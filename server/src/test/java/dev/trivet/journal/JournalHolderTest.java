@@ -214,6 +214,17 @@ final class JournalHolderTest {
     assertThat(tail(1, 0)).isEqualTo(END);
   }
 
+  @Test
+  void aSegmentThatCannotBeWrittenIsNotUsedAgain() throws IOException {
+    var _ = files.add();
+    Files.delete(segment());
+
+    assertThatThrownBy(() -> append(1, 1, "a")).isInstanceOf(IOException.class);
+    append(1, 1, "a");
+
+    assertThat(tail(1, 0)).isEqualTo(entries("a"));
+  }
+
   enum Loss {
     SEGMENT,
     END_OF_SEGMENT,

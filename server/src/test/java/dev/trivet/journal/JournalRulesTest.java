@@ -17,6 +17,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.journal.JournalRecord;
+import dev.trivet.proto.journal.JournalTail;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -340,6 +341,23 @@ final class JournalRulesTest {
 
     assertThat(machine.recover(journal, large, large, large).incompleteCount()).isZero();
     assertThat(machine.content("v")).hasSize(300);
+  }
+
+  @Test
+  void aReplayBeyondTheQuotaWaitsUntilThatIsRaised() {
+    ByteString large = entry(append("x".repeat(60_000)));
+    UpdateVolume.Builder update = UpdateVolume.newBuilder().setName("v");
+    machine.accept(Command.newBuilder().setUpdateVolume(update.setQuotaBytes(10_000)));
+    machine.accept(seal(journal));
+    JournalReplay replay =
+        new JournalReplay(command -> machine.apply(Command.newBuilder().setJournal(command)));
+
+    assertThat(replay.step(journal, List.of(JournalTail.newBuilder().addEntries(large).build())))
+        .isFalse();
+    machine.accept(Command.newBuilder().setUpdateVolume(update.setQuotaBytes(0)));
+    machine.recover(journal, large);
+
+    assertThat(machine.content("v")).hasSize(60_000);
   }
 
   static List<ByteString> invalidEntries() {
