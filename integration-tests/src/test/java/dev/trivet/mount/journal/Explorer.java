@@ -8,16 +8,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.ToIntFunction;
 
 /**
  * Chooses the steps of a {@link JournalModel}. The real classes cannot be copied, so a state is
  * kept as the choices that lead to it, and is reached again by repeating them.
  */
 final class Explorer {
+  /** How many times more likely a step is than a slow one. */
+  private static final int FAST = 200;
+
   private final LogState initial = LogState.initial();
   private final int voters;
   private final int[] limits = new int[Event.values().length];
@@ -70,11 +76,21 @@ final class Explorer {
     return seen.size();
   }
 
-  /** Checks one random run. Each seed favours other kinds of events. */
+  /**
+   * Checks one random run. Each seed favours other kinds of events, and makes other nodes and
+   * messages slow: with even odds, all holders would nearly always have the same entries.
+   */
   void walk(long seed, int length) {
     SplittableRandom random = new SplittableRandom(seed);
-    int[] weights = Arrays.stream(limits).map(limit -> limit * random.nextInt(1, 5)).toArray();
+    int[] weights = Arrays.stream(limits).map(limit -> limit << random.nextInt(5)).toArray();
     weights[index(Event.CONTINUE)] = Arrays.stream(weights).max().orElseThrow();
+    Map<String, Integer> speeds = new HashMap<>();
+    ToIntFunction<Step> weight =
+        step ->
+            weights[index(step.event())]
+                * (step.event() == Event.APPEND || step.verb().equals(ModelNetwork.ARRIVES_LATE)
+                    ? speeds.computeIfAbsent(step.subject(), _ -> random.nextInt(3) == 0 ? 1 : FAST)
+                    : FAST);
     Run run = new Run();
     try {
       for (int count = 0; count < length; count++) {
@@ -82,11 +98,7 @@ final class Explorer {
         if (steps.isEmpty()) {
           break;
         }
-        Step step;
-        do {
-          step = steps.get(random.nextInt(steps.size()));
-        } while (random.nextInt(weights[index(Event.CONTINUE)]) >= weights[index(step.event())]);
-        run.take(step);
+        run.take(pick(steps, weight, random));
         run.model.checks.checkState();
       }
 
@@ -94,6 +106,16 @@ final class Explorer {
     } catch (AssertionError | RuntimeException e) {
       throw run.failure(" (seed " + seed + ")", e);
     }
+  }
+
+  private static Step pick(List<Step> steps, ToIntFunction<Step> weight, SplittableRandom random) {
+    int rest = random.nextInt(steps.stream().mapToInt(weight).sum());
+    int index = -1;
+    while (rest >= 0) {
+      index++;
+      rest -= weight.applyAsInt(steps.get(index));
+    }
+    return steps.get(index);
   }
 
   private final class Run {

@@ -10,6 +10,8 @@ import java.util.List;
  * delayed message or a duplicate may arrive at any later time.
  */
 final class ModelNetwork {
+  static final String ARRIVES_LATE = "arrives late";
+
   /** The name must determine what the delivery does, because it stands for it in the state. */
   private record Message(String name, Runnable delivery) {}
 
@@ -34,8 +36,7 @@ final class ModelNetwork {
       return;
     }
     for (Message message : delayed) {
-      steps.add(
-          new Step(Event.CONTINUE, message.name(), "arrives late", () -> deliverLate(message)));
+      steps.add(new Step(Event.CONTINUE, message.name(), ARRIVES_LATE, () -> deliverLate(message)));
     }
   }
 
