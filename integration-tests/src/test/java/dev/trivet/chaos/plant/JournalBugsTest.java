@@ -20,11 +20,13 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The journal's model finds bugs that are planted in the real classes' bytecode. */
 @ExtendWith(MutedLog.class)
+@Tag("slow")
 final class JournalBugsTest {
   private static final String EPOCH = "dev.trivet.journal.HeldEpoch";
   private static final String HOLDER = "dev.trivet.journal.JournalHolder";
