@@ -60,6 +60,24 @@ final class BenchMountTest {
   }
 
   @Test
+  void cpuTimeIsReportedOnlyForGivenProcesses() {
+    String self = Long.toString(ProcessHandle.current().pid());
+
+    assertThat(bench("--rows", "seq-write")).isZero();
+    assertThat(cli.out()).doesNotContain("CPU");
+    assertThat(bench("--rows", "seq-write", "--pids", self)).isZero();
+    assertThat(cli.out()).containsPattern("MiB/s +[0-9.]+ ms of CPU time each");
+  }
+
+  @Test
+  void aProcessThatDoesNotExistIsRejected() {
+    assertThat(bench("--rows", "seq-write", "--pids", "99999999")).isNotZero();
+
+    assertThat(String.join("\n", cli.errors())).contains("cannot read process 99999999");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void badArgumentsAreExplained() {
     assertThat(bench("--rows", "seq")).isNotZero();
     assertThat(cli.run("bench", "mount", directory.resolve("absent").toString())).isNotZero();

@@ -24,19 +24,21 @@ final class Databases {
   private static final Path DEBIAN_VERSIONS = Path.of("/usr/lib/postgresql");
   private static final Pattern TPS = Pattern.compile("tps = ([0-9.]+)");
 
+  private final Stopwatch stopwatch;
   private final Path root;
   private final Path scratch;
 
   /**
    * @param scratch a directory on another file system that every user may enter
    */
-  Databases(Path root, Path scratch) {
+  Databases(Path root, Path scratch, Stopwatch stopwatch) {
+    this.stopwatch = stopwatch;
     this.root = root;
     this.scratch = scratch;
   }
 
   /** Inserts of 200 bytes in WAL mode, one per commit. */
-  double sqlite(Duration duration) throws IOException, InterruptedException {
+  Rate sqlite(Duration duration) throws IOException, InterruptedException {
     Path database = Files.createTempDirectory(root, "sqlite").resolve("db");
     Process sqlite =
         new ProcessBuilder(
@@ -55,7 +57,9 @@ final class Databases {
           out,
           "pragma synchronous=full; create table t(k integer primary key, v blob);\n.once /dev/null\npragma journal_mode=wal;\n");
       String inserts = "insert into t(v) values (randomblob(200));\n".repeat(COMMITS_PER_STEP);
-      return COMMITS_PER_STEP * Rate.during(duration, 1, (_, _) -> execute(in, out, inserts));
+      return stopwatch
+          .during(duration, 1, (_, _) -> execute(in, out, inserts))
+          .times(COMMITS_PER_STEP);
     } finally {
       sqlite.waitFor();
     }
@@ -71,7 +75,7 @@ final class Databases {
   }
 
   /** The default TPC-B-like transactions: four clients, scale 5, data checksums. */
-  double pgbench(Duration duration) throws IOException, InterruptedException {
+  Rate pgbench(Duration duration) throws IOException, InterruptedException {
     Path data = Files.createTempDirectory(root, "pg");
     Path sockets = Files.createTempDirectory(scratch, "pg");
     Postgres postgres = new Postgres(debianPrograms(), ownedByServer(data, sockets));
@@ -84,12 +88,15 @@ final class Databases {
     try {
       postgres.run("pgbench", "-h", sockets, "-iq", "-s", 5, POSTGRES);
       long seconds = Math.max(1, duration.toSeconds());
+      long cpuBefore = stopwatch.cpuMicros();
       String report = postgres.run("pgbench", "-h", sockets, "-c", 4, "-T", seconds, POSTGRES);
       Matcher tps = TPS.matcher(report);
       if (!tps.find()) {
         throw new IOException("pgbench reported no rate: " + report.strip());
       }
-      return Double.parseDouble(tps.group(1));
+      double perSecond = Double.parseDouble(tps.group(1));
+      return new Rate(
+          perSecond, (stopwatch.cpuMicros() - cpuBefore) / Math.max(1, perSecond * seconds));
     } finally {
       postgres.run("pg_ctl", "-D", data, "-m", "immediate", "stop");
     }

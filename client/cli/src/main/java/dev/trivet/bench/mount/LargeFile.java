@@ -17,21 +17,23 @@ final class LargeFile {
   private static final int PAGE_BYTES = 8192;
   private static final int POOL_BYTES = 16 * MIB;
 
+  private final Stopwatch stopwatch;
   private final Path file;
   private final SplittableRandom random = new SplittableRandom();
   private long mebibytes;
 
-  LargeFile(Path file) {
+  LargeFile(Path file, Stopwatch stopwatch) {
+    this.stopwatch = stopwatch;
     this.file = file;
   }
 
   /** Appends up to this size and syncs. */
-  double grow(long toMebibytes) throws IOException, InterruptedException {
+  Rate grow(long toMebibytes) throws IOException, InterruptedException {
     ByteBuffer pool = ByteBuffer.allocateDirect(POOL_BYTES + MIB);
     while (pool.hasRemaining()) {
       pool.putLong(random.nextLong());
     }
-    return Rate.of(
+    return stopwatch.of(
         toMebibytes - mebibytes,
         () -> {
           try (FileChannel channel = FileChannel.open(file, CREATE, WRITE)) {
@@ -43,9 +45,9 @@ final class LargeFile {
         });
   }
 
-  double readAll() throws IOException, InterruptedException {
+  Rate readAll() throws IOException, InterruptedException {
     ByteBuffer buffer = ByteBuffer.allocateDirect(MIB);
-    return Rate.of(
+    return stopwatch.of(
         mebibytes,
         () -> {
           try (FileChannel channel = FileChannel.open(file)) {
@@ -56,8 +58,8 @@ final class LargeFile {
         });
   }
 
-  /** Reads each page at most once, unless the time suffices for all, so that none is cached. */
-  double readPages(Duration duration) throws IOException, InterruptedException {
+  /** Reads each page at most once, so that none is cached. */
+  Rate readPages(Duration duration) throws IOException, InterruptedException {
     ByteBuffer page = ByteBuffer.allocateDirect(PAGE_BYTES);
     // A stride without a common divisor visits every page before it repeats one.
     long stride = (long) (pages() * 0.618);
@@ -66,17 +68,18 @@ final class LargeFile {
     }
     long step = stride;
     try (FileChannel channel = FileChannel.open(file)) {
-      return Rate.during(
+      return stopwatch.during(
           duration,
           1,
+          pages(),
           (_, number) -> read(channel, page.clear(), number * step % pages() * PAGE_BYTES));
     }
   }
 
-  double overwritePages(Duration duration) throws IOException, InterruptedException {
+  Rate overwritePages(Duration duration) throws IOException, InterruptedException {
     byte[] page = new byte[PAGE_BYTES];
     try (FileChannel channel = FileChannel.open(file, WRITE)) {
-      return Rate.during(
+      return stopwatch.during(
           duration,
           1,
           (_, _) -> {

@@ -29,9 +29,10 @@ public final class MountBench {
   private MountBench(MountLoad load, Path root, Path scratch, Consumer<MountBenchRow> report) {
     this.load = load;
     this.largePath = root.resolve("large");
-    this.large = new LargeFile(largePath);
-    this.small = new SmallFiles(root, scratch);
-    this.databases = new Databases(root, scratch);
+    Stopwatch stopwatch = new Stopwatch(load.pids());
+    this.large = new LargeFile(largePath, stopwatch);
+    this.small = new SmallFiles(root, scratch, stopwatch);
+    this.databases = new Databases(root, scratch, stopwatch);
     this.report = report;
   }
 
@@ -80,7 +81,11 @@ public final class MountBench {
           evict(row);
           result.setMayBeCached(!load.dropsCaches());
         }
-        result.setValue(measure(row, mebibytes, files));
+        Rate rate = measure(row, mebibytes, files);
+        result.setValue(rate.perSecond());
+        if (!load.pids().isEmpty()) {
+          result.setServerCpuUsPerOp(rate.cpuMicros());
+        }
         measured.add(row);
       } catch (Programs.MissingException e) {
         result.setSkipped(String.valueOf(e.getMessage()));
@@ -91,7 +96,7 @@ public final class MountBench {
     }
   }
 
-  private double measure(Row row, long mebibytes, int files)
+  private Rate measure(Row row, long mebibytes, int files)
       throws IOException, InterruptedException {
     return switch (row) {
       case SEQ_WRITE -> large.grow(mebibytes);

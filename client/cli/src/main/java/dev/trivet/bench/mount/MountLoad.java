@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -14,6 +15,7 @@ import java.util.Set;
  * @param files in the tree, and in the large directory
  * @param dropsCaches whether to drop the whole machine's caches before each cold row
  * @param scales whether to run the rows at a tenth of the sizes first
+ * @param pids the processes whose CPU time is reported
  */
 public record MountLoad(
     Path directory,
@@ -22,9 +24,23 @@ public record MountLoad(
     long fileMebibytes,
     int files,
     boolean dropsCaches,
-    boolean scales) {
+    boolean scales,
+    List<Long> pids) {
+  /** A load that reports no CPU time. */
+  public MountLoad(
+      Path directory,
+      Set<Row> rows,
+      Duration duration,
+      long fileMebibytes,
+      int files,
+      boolean dropsCaches,
+      boolean scales) {
+    this(directory, rows, duration, fileMebibytes, files, dropsCaches, scales, List.of());
+  }
+
   public MountLoad {
     rows = Set.copyOf(rows);
+    pids = pids.stream().distinct().toList();
     int least = scales ? 10 : 1;
     if (duration.toMillis() < 1 || fileMebibytes < least || files < least) {
       throw ErrorCode.INVALID_ARGUMENT.exception(

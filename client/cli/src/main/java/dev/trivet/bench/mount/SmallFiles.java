@@ -21,6 +21,7 @@ final class SmallFiles {
   private static final int REREAD_FILES = 200;
   private static final int LARGEST_BYTES = 1 << 20;
 
+  private final Stopwatch stopwatch;
   private final Path root;
   private final Path scratch;
   private final Path tree;
@@ -31,7 +32,8 @@ final class SmallFiles {
   /**
    * @param scratch a directory on another file system
    */
-  SmallFiles(Path root, Path scratch) {
+  SmallFiles(Path root, Path scratch, Stopwatch stopwatch) {
+    this.stopwatch = stopwatch;
     this.root = root;
     this.scratch = scratch;
     this.tree = root.resolve("tree");
@@ -39,12 +41,12 @@ final class SmallFiles {
   }
 
   /** Creates, writes, syncs and closes files; each thread has its own directory. */
-  double createSynced(Duration duration, int threads) throws IOException, InterruptedException {
+  Rate createSynced(Duration duration, int threads) throws IOException, InterruptedException {
     List<Path> directories = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       directories.add(Files.createTempDirectory(root, "create"));
     }
-    return Rate.during(
+    return stopwatch.during(
         duration,
         threads,
         (thread, number) -> createSynced(directories.get(thread).resolve(Long.toString(number))));
@@ -61,7 +63,7 @@ final class SmallFiles {
   }
 
   /** Sizes are log-normal with a median of 4 KiB, like those of a source tree. */
-  double untar(int files) throws IOException, InterruptedException {
+  Rate untar(int files) throws IOException, InterruptedException {
     Path source = Files.createTempDirectory(scratch, "tree");
     Random sizes = new Random(1);
     List<String> names = new ArrayList<>();
@@ -80,7 +82,7 @@ final class SmallFiles {
     Programs.run("rm", "-rf", tree);
     Files.createDirectory(tree);
     treeFiles = files;
-    return Rate.of(
+    return stopwatch.of(
         files,
         () -> {
           Programs.run("tar", "-xf", archive, "-C", tree);
@@ -93,12 +95,12 @@ final class SmallFiles {
   }
 
   /** Stats and reads a few files of the tree again and again, as a PHP application does. */
-  double reread(Duration duration) throws IOException, InterruptedException {
+  Rate reread(Duration duration) throws IOException, InterruptedException {
     int count = Math.min(treeFiles, REREAD_FILES);
     for (int i = 0; i < count; i++) {
       statAndRead(i);
     }
-    return Rate.during(duration, 1, (_, number) -> statAndRead(number % count));
+    return stopwatch.during(duration, 1, (_, number) -> statAndRead(number % count));
   }
 
   private void statAndRead(long number) throws IOException {
@@ -108,17 +110,17 @@ final class SmallFiles {
     }
   }
 
-  double listTree() throws IOException, InterruptedException {
+  Rate listTree() throws IOException, InterruptedException {
     return overTree("ls -lR \"$1\" > /dev/null");
   }
 
-  double readTree() throws IOException, InterruptedException {
+  Rate readTree() throws IOException, InterruptedException {
     // GNU tar does not read the files if its archive is /dev/null.
     return overTree("set -o pipefail; tar -cf - -C \"$1\" . | cat > /dev/null");
   }
 
-  double removeTree() throws IOException, InterruptedException {
-    return Rate.of(
+  Rate removeTree() throws IOException, InterruptedException {
+    return stopwatch.of(
         treeFiles,
         () -> {
           Programs.run("rm", "-rf", tree);
@@ -126,14 +128,14 @@ final class SmallFiles {
         });
   }
 
-  private double overTree(String script) throws IOException, InterruptedException {
-    return Rate.of(treeFiles, () -> Programs.run("bash", "-c", script, "-", tree));
+  private Rate overTree(String script) throws IOException, InterruptedException {
+    return stopwatch.of(treeFiles, () -> Programs.run("bash", "-c", script, "-", tree));
   }
 
   /** Adds empty files to the large directory until it has this many. */
-  double fillDirectory(int files) throws IOException, InterruptedException {
+  Rate fillDirectory(int files) throws IOException, InterruptedException {
     Files.createDirectories(flat);
-    return Rate.of(
+    return stopwatch.of(
         files - flatFiles,
         () -> {
           for (; flatFiles < files; flatFiles++) {
@@ -144,9 +146,9 @@ final class SmallFiles {
   }
 
   /** Looks up at most 2,000 evenly spread files, each once, so that none is cached. */
-  double statFiles() throws IOException, InterruptedException {
+  Rate statFiles() throws IOException, InterruptedException {
     int count = Math.min(flatFiles, 2000);
-    return Rate.of(
+    return stopwatch.of(
         count,
         () -> {
           for (int i = 0; i < count; i++) {
@@ -155,8 +157,8 @@ final class SmallFiles {
         });
   }
 
-  double listDirectory() throws IOException, InterruptedException {
-    return Rate.of(
+  Rate listDirectory() throws IOException, InterruptedException {
+    return stopwatch.of(
         flatFiles,
         () -> {
           try (Stream<Path> names = Files.list(flat)) {
@@ -169,8 +171,8 @@ final class SmallFiles {
   }
 
   /** Creates a synced file in the large directory and removes it. */
-  double churnDirectory(Duration duration) throws IOException, InterruptedException {
-    return Rate.during(
+  Rate churnDirectory(Duration duration) throws IOException, InterruptedException {
+    return stopwatch.during(
         duration,
         1,
         (_, number) -> {

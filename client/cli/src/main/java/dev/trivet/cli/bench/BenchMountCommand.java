@@ -71,6 +71,13 @@ final class BenchMountCommand implements Callable<Integer> {
           "Measure a large file and a large directory at a tenth of --size and --files, then at full size.")
   private boolean scales;
 
+  @Option(
+      names = "--pids",
+      split = ",",
+      paramLabel = "PID",
+      description = "Local processes, such as the mount and the nodes, whose CPU time to report.")
+  private List<Long> pids = List.of();
+
   private final Map<String, Double> firstValues = new HashMap<>();
   private final List<String> failed = new ArrayList<>();
 
@@ -85,7 +92,8 @@ final class BenchMountCommand implements Callable<Integer> {
             ByteSize.parse(size) >> 20,
             files,
             dropsCaches,
-            scales),
+            scales,
+            pids),
         this::show);
     if (!failed.isEmpty()) {
       throw ErrorCode.LOCAL_IO.exception("these rows failed: " + String.join(", ", failed));
@@ -110,6 +118,11 @@ final class BenchMountCommand implements Callable<Integer> {
       return String.format(Locale.ROOT, "%-18s %s", row.getRow(), reason);
     }
     List<String> notes = new ArrayList<>();
+    if (row.hasServerCpuUsPerOp()) {
+      notes.add(
+          String.format(
+              Locale.ROOT, "%8.3f ms of CPU time each", row.getServerCpuUsPerOp() / 1000));
+    }
     Double first = firstValues.putIfAbsent(row.getRow(), row.getValue());
     if (scales) {
       notes.add(
