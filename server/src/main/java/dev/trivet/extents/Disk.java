@@ -2,53 +2,35 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.DirectWriter;
+import dev.trivet.extents.io.DiskThreads;
+import dev.trivet.extents.io.DiskThreads.Pending;
+import dev.trivet.extents.io.DiskThreads.Task;
+import dev.trivet.extents.io.DiskThreads.Work;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
 
-/**
- * Limits concurrent disk I/O. A virtual thread pins its carrier during I/O, so only a few may do it
- * at once; the others wait here without a carrier.
- */
+/** The threads and buffers for a node's extent files, and their limits. Thread-safe. */
 final class Disk {
   /** The capacity of the buffers of {@link #withBuffer}. */
   static final int BUFFER_BYTES = 256 << 10;
 
-  private static final int TURNS = 8;
+  private final DiskThreads operations = new DiskThreads(8);
 
-  /** Syncs have separate permits, because an fsync may take a second and must not block reads. */
-  private static final int SYNC_TURNS = 6;
+  /** Syncs have their own limit, because an fsync may take a second and must not block reads. */
+  private final DiskThreads syncs = new DiskThreads(6);
 
-  private final Semaphore turns = new Semaphore(TURNS, true);
+  private final DirectWriter.Pool directWriters = new DirectWriter.Pool(6);
 
   /**
-   * At most one per permit. Direct, because the JDK would otherwise copy through its own buffer.
+   * At most one per operation. Direct, because the JDK would otherwise copy through its own buffer.
    */
   private final Deque<ByteBuffer> buffers = new ConcurrentLinkedDeque<>();
 
-  private final Semaphore syncTurns = new Semaphore(SYNC_TURNS, true);
-
-  /** A disk operation with a result. */
-  @FunctionalInterface
-  interface Work<T> {
-    T run() throws IOException;
-  }
-
-  /** A disk operation without a result. */
-  @FunctionalInterface
-  interface Task {
-    void run() throws IOException;
-  }
-
   <T> T call(Work<T> work) throws IOException {
-    turns.acquireUninterruptibly();
-    try {
-      return work.run();
-    } finally {
-      turns.release();
-    }
+    return operations.call(work);
   }
 
   /** Disk work that needs a buffer. */
@@ -72,22 +54,21 @@ final class Disk {
   }
 
   void run(Task task) throws IOException {
-    turns.acquireUninterruptibly();
-    try {
-      task.run();
-    } finally {
-      turns.release();
-    }
+    operations.run(task);
   }
 
   /** Runs work that waits until bytes are durable. */
   void sync(Task task) throws IOException {
-    syncTurns.acquireUninterruptibly();
-    try {
-      task.run();
-    } finally {
-      syncTurns.release();
-    }
+    syncs.run(task);
+  }
+
+  /** Like {@link #sync}, in the background. */
+  Pending startSync(Task task) {
+    return syncs.start(task);
+  }
+
+  DirectWriter.Pool directWriters() {
+    return directWriters;
   }
 
   /** Whether bytes that were written cannot be read back. */

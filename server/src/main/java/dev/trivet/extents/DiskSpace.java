@@ -3,7 +3,11 @@ package dev.trivet.extents;
 import dev.trivet.errors.ErrorCode;
 import java.io.File;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The free space of a node's disk and its three thresholds. From the lowest up:
@@ -34,7 +38,28 @@ public final class DiskSpace {
   /** Room for two extents of the largest size. */
   private static final long LOW_BYTES = 2 * ExtentFormat.MAX_PAYLOAD_BYTES;
 
+  /** A measurement is reused for this long, or until extents have taken {@link #REUSE_BYTES}. */
+  private static final long REUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final long REUSE_BYTES = 8L << 20;
+
+  /** Closer to the soft limit than this, the disk is measured for every call. */
+  private static final long AMPLE_BYTES = 512L << 20;
+
   private final Supplier<Usage> gauge;
+
+  /** Null if measurements are never reused. */
+  private final @Nullable LongSupplier nanoTime;
+
+  private volatile @Nullable Measurement last;
+
+  private record Measurement(Usage usage, long nanos, AtomicLong takenBytes) {
+    boolean isReusableAt(long nowNanos) {
+      return nowNanos - nanos < REUSE_NANOS
+          && takenBytes.get() < REUSE_BYTES
+          && usage.aboveSoftLimit() > AMPLE_BYTES;
+    }
+  }
 
   /**
    * One measurement.
@@ -73,7 +98,12 @@ public final class DiskSpace {
    * @param gauge is called for every write, so it must be fast
    */
   public DiskSpace(Supplier<Usage> gauge) {
+    this(gauge, null);
+  }
+
+  DiskSpace(Supplier<Usage> gauge, @Nullable LongSupplier nanoTime) {
     this.gauge = gauge;
+    this.nanoTime = nanoTime;
   }
 
   /** The file system that holds a directory. */
@@ -83,12 +113,23 @@ public final class DiskSpace {
         () -> {
           long free = file.getUsableSpace();
           return new Usage(file.getTotalSpace(), free, reserveBytes);
-        });
+        },
+        System::nanoTime);
   }
 
-  /** Measures the disk now. */
+  /** Measures the disk, unless it had ample space a moment ago. */
   public Usage usage() {
-    return gauge.get();
+    return measurement().usage();
+  }
+
+  private Measurement measurement() {
+    long now = nanoTime == null ? 0 : nanoTime.getAsLong();
+    Measurement measurement = last;
+    if (measurement == null || nanoTime == null || !measurement.isReusableAt(now)) {
+      measurement = new Measurement(gauge.get(), now, new AtomicLong());
+      last = measurement;
+    }
+    return measurement;
   }
 
   /** Throws {@code NO_SPACE} unless this many bytes fit above the hard limit. */
@@ -98,7 +139,9 @@ public final class DiskSpace {
 
   /** The same; with {@code mayUseReserve} the limit is half of the reserve. */
   void requireRoom(long bytes, boolean mayUseReserve) {
-    Usage usage = usage();
+    Measurement measurement = measurement();
+    measurement.takenBytes().addAndGet(bytes);
+    Usage usage = measurement.usage();
     boolean fitsInReserve =
         mayUseReserve
             && usage.freeBytes() - bytes >= Math.max(usage.reserveBytes() / 2, MIN_FREE_BYTES);

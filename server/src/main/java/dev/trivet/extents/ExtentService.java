@@ -23,7 +23,8 @@ import java.util.concurrent.Semaphore;
  * received extent stays on disk until a log command references it or the sweeper removes it.
  *
  * <p>Limits: writes and reads beyond a fixed number are rejected with {@code TOO_MANY_REQUESTS}. A
- * write holds one frame, plus what the connection's flow control admits.
+ * write holds one frame, or four if it is pipelined, plus what the connection's flow control
+ * admits.
  */
 public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private static final int MAX_WRITES = 128;

@@ -4,6 +4,9 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.ByteArrays;
+import dev.trivet.extents.io.DirectWriter;
+import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Folders;
 import java.io.ByteArrayOutputStream;
@@ -27,8 +30,11 @@ final class ExtentWriter implements AutoCloseable {
   /** The maximum size of one {@link #append}. */
   static final int MAX_APPEND_BYTES = Disk.BUFFER_BYTES;
 
-  /** Otherwise a final fsync of up to 1 GiB would exceed the callers' timeouts. */
-  private static final long SYNC_EVERY_BYTES = 16 << 20;
+  /**
+   * A background sync starts after this many bytes, once the previous one has ended. So at most
+   * twice as many are unsynced; a final fsync of 1 GiB would exceed the callers' timeouts.
+   */
+  private static final long SYNC_EVERY_BYTES = 8 << 20;
 
   private final LocalExtents owner;
   private final Disk disk;
@@ -44,8 +50,13 @@ final class ExtentWriter implements AutoCloseable {
   /** Null after {@link #skipCrc64}. */
   private @Nullable Crc64Nvme payload = new Crc64Nvme();
 
+  /** Null if none was free. Each append is then written at once, through the page cache. */
+  private final @Nullable DirectWriter direct;
+
+  private Pending syncing = Pending.NONE;
   private long size;
-  private long synced;
+  private long sizeAtLastSync;
+  private int bytesInBlock;
   private boolean mayUseReserve;
   private boolean isBroken;
   private boolean isEnded;
@@ -58,6 +69,7 @@ final class ExtentWriter implements AutoCloseable {
     this.whole = whole;
     this.part = part;
     this.channel = channel;
+    this.direct = disk.directWriters().tryOpen(part, channel);
     this.version = owner.formatVersion();
     this.blockBytes = ExtentFormat.blockBytes(version);
   }
@@ -78,7 +90,7 @@ final class ExtentWriter implements AutoCloseable {
                     StandardOpenOption.WRITE);
             ExtentWriter writer = new ExtentWriter(owner, disk, id, whole, part, channel);
             try {
-              writer.put(ExtentFormat.header(writer.version, id, beganMillis));
+              writer.putHeader(ExtentFormat.header(writer.version, id, beganMillis));
             } catch (IOException e) {
               writer.removePart(e);
               throw e;
@@ -108,6 +120,11 @@ final class ExtentWriter implements AutoCloseable {
     return size;
   }
 
+  /** Whether it is one of the few writers that overlap the disk's work with the caller's. */
+  boolean isPipelined() {
+    return direct != null;
+  }
+
   /** Whether a payload write has failed, so that nothing more can be appended. */
   boolean isBroken() {
     return isBroken;
@@ -131,12 +148,15 @@ final class ExtentWriter implements AutoCloseable {
     if (payload != null) {
       ByteArrays.forEach(bytes, payload::update);
     }
+    ByteArrays.forEach(bytes, this::updateBlockChecksums);
     try {
-      size += disk.withBuffer(buffer -> write(bytes, buffer));
-      if (size - synced >= SYNC_EVERY_BYTES) {
-        disk.sync(() -> channel.force(false));
-        synced = size;
+      maybeStartSync();
+      if (direct != null) {
+        direct.append(bytes);
+      } else {
+        var _ = disk.withBuffer(buffer -> write(bytes, buffer));
       }
+      size += length;
     } catch (IOException e) {
       isBroken = true;
       throw Disk.failure("writing " + part, e);
@@ -157,12 +177,17 @@ final class ExtentWriter implements AutoCloseable {
               "extent %s arrived with %d bytes and CRC64 %016x, announced were %d and %016x",
               id, size, crc64, expectedBytes, expectedCrc64));
     }
-    if (size % blockBytes != 0) {
+    if (bytesInBlock > 0) {
       endBlock();
     }
     try {
+      // The kernel reports a failed write-back only once, so the last sync alone proves nothing.
+      syncing.await();
       disk.sync(
           () -> {
+            if (direct != null) {
+              direct.finish();
+            }
             put(ExtentFormat.trailer(blockChecksums.toByteArray(), size, crc64));
             channel.force(true);
             channel.close();
@@ -197,11 +222,8 @@ final class ExtentWriter implements AutoCloseable {
     }
     isEnded = true;
     try {
-      disk.run(
-          () -> {
-            channel.close();
-            Files.deleteIfExists(part);
-          });
+      syncing.awaitEnd();
+      disk.run(this::removePart);
     } catch (IOException e) {
       // The next start removes it.
       LocalExtents.LOG.warn(
@@ -211,9 +233,16 @@ final class ExtentWriter implements AutoCloseable {
     }
   }
 
-  private void removePart(IOException because) {
-    try (channel) {
+  private void removePart() throws IOException {
+    try (channel;
+        direct) {
       Files.deleteIfExists(part);
+    }
+  }
+
+  private void removePart(IOException because) {
+    try {
+      removePart();
     } catch (IOException e) {
       because.addSuppressed(e);
     }
@@ -225,26 +254,43 @@ final class ExtentWriter implements AutoCloseable {
     }
   }
 
-  /** Checksums and writes the bytes, and returns their count. */
+  private void putHeader(ByteBuffer header) throws IOException {
+    if (direct != null) {
+      direct.append(ByteString.copyFrom(header));
+    } else {
+      put(header);
+    }
+  }
+
   private int write(ByteString bytes, ByteBuffer buffer) throws IOException {
     bytes.copyTo(buffer);
-    int length = bytes.size();
-    int at = 0;
-    while (at < length) {
-      int filled = (int) ((size + at) % blockBytes);
-      int step = Math.min(length - at, blockBytes - filled);
-      block.update(buffer.limit(at + step).position(at));
+    put(buffer.flip());
+    return bytes.size();
+  }
+
+  private void maybeStartSync() throws IOException {
+    if (size - sizeAtLastSync >= SYNC_EVERY_BYTES) {
+      syncing.await();
+      syncing = disk.startSync(() -> channel.force(false));
+      sizeAtLastSync = size;
+    }
+  }
+
+  private void updateBlockChecksums(byte[] array, int offset, int length) {
+    for (int at = 0; at < length; ) {
+      int step = Math.min(length - at, blockBytes - bytesInBlock);
+      block.update(array, offset + at, step);
       at += step;
-      if (filled + step == blockBytes) {
+      bytesInBlock += step;
+      if (bytesInBlock == blockBytes) {
         endBlock();
       }
     }
-    put(buffer.limit(length).position(0));
-    return length;
   }
 
   private void endBlock() {
     blockChecksums.writeBytes(ByteBuffer.allocate(4).putInt((int) block.getValue()).array());
     block.reset();
+    bytesInBlock = 0;
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.proto.peer.ExtentFrame;
 import java.util.zip.CRC32C;
 

@@ -3,6 +3,7 @@ package dev.trivet.extents;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;

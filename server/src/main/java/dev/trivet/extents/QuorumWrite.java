@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Writes one upload to all destinations, and succeeds once a majority of the voters has it. A
  * learner that is down or full therefore blocks nothing.
  *
- * <p>Every open stream gets every frame. The caller waits while fewer than a majority have room. It
- * waits for a slow minority for half a second plus a third of the upload's time so far, and then
- * drops it, so a slow node slows an upload by at most half. Dropping it at once would cost more,
- * because it must fetch the entire extent later.
+ * <p>Every open stream gets every frame. The caller waits while a stream has no room. It lets a
+ * slow minority keep the majority idle for half a second plus a third of the upload's time so far,
+ * and then drops it, so a slow node slows an upload by at most half. Dropping it at once would cost
+ * more, because it must fetch the entire extent later.
  *
  * <p>Invariant: at most {@link #MAX_WAITING} frames wait in a stream, and the streams share them.
  */
@@ -41,7 +41,13 @@ final class QuorumWrite {
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+
+  /** The caller waits for this: a stream has ended, or its queue is half empty or empty. */
+  private final Condition progress = lock.newCondition();
+
+  /** Idle streams wait for this: a frame, the end, or a drop. */
+  private final Condition work = lock.newCondition();
+
   private final List<ReplicaStream> all;
   private final int majority;
   private final Semaphore stragglers;
@@ -94,7 +100,7 @@ final class QuorumWrite {
           replicaStream.waiting.add(frame);
         }
       }
-      changed.signalAll();
+      work.signalAll();
     } finally {
       lock.unlock();
     }
@@ -109,11 +115,11 @@ final class QuorumWrite {
     lock.lock();
     try {
       end = last;
-      changed.signalAll();
+      work.signalAll();
       while (voters(replicaStream -> replicaStream.state == ReplicaStream.State.STORED)
           < majority) {
         requireMajority();
-        await(LOOK_NANOS);
+        await(progress, LOOK_NANOS);
         dropStalled();
       }
       for (ReplicaStream replicaStream : all) {
@@ -152,7 +158,9 @@ final class QuorumWrite {
     lock.lock();
     try {
       touch(replicaStream, false);
-      changed.signalAll();
+      if (replicaStream.waiting.isEmpty() || replicaStream.waiting.size() == MAX_WAITING / 2) {
+        progress.signalAll();
+      }
       while (replicaStream.state == ReplicaStream.State.OPEN
           && replicaStream.waiting.isEmpty()
           && end == null) {
@@ -160,7 +168,7 @@ final class QuorumWrite {
         if (left < 0) {
           throw ErrorCode.UPLOAD_EXPIRED.exception();
         }
-        await(left);
+        await(work, left);
       }
       touch(replicaStream, true);
       return replicaStream.waiting.poll();
@@ -183,7 +191,7 @@ final class QuorumWrite {
     lock.lock();
     try {
       replicaStream.state = ReplicaStream.State.STORED;
-      changed.signalAll();
+      progress.signalAll();
     } finally {
       lock.unlock();
     }
@@ -223,15 +231,15 @@ final class QuorumWrite {
           == count(replicaStream -> replicaStream.state == ReplicaStream.State.OPEN)) {
         return;
       }
-      if (voters(QuorumWrite::hasRoom) < majority) {
-        await(LOOK_NANOS);
+      if (voters(QuorumWrite::isIdle) < majority) {
+        await(progress, LOOK_NANOS);
         dropStalled();
         continue;
       }
       long now = System.nanoTime();
       long left = PATIENCE_NANOS + (now - beganNanos) / PATIENCE_DIVISOR - waitedNanos;
       if (left > 0) {
-        await(left);
+        await(progress, left);
         waitedNanos += System.nanoTime() - now;
       } else {
         dropWhere(
@@ -244,6 +252,10 @@ final class QuorumWrite {
   private static boolean hasRoom(ReplicaStream replicaStream) {
     return replicaStream.state == ReplicaStream.State.OPEN
         && replicaStream.waiting.size() < MAX_WAITING;
+  }
+
+  private static boolean isIdle(ReplicaStream replicaStream) {
+    return replicaStream.state == ReplicaStream.State.OPEN && replicaStream.waiting.isEmpty();
   }
 
   private void dropStalled() {
@@ -266,7 +278,8 @@ final class QuorumWrite {
     replicaStream.failure = failure;
     replicaStream.waiting.clear();
     replicaStream.destination.cancel();
-    changed.signalAll();
+    work.signalAll();
+    progress.signalAll();
   }
 
   private static void touch(ReplicaStream replicaStream, boolean isWorking) {
@@ -319,9 +332,9 @@ final class QuorumWrite {
   }
 
   @SuppressWarnings("WaitNotInLoop") // All callers check their condition again.
-  private void await(long nanos) {
+  private static void await(Condition condition, long nanos) {
     try {
-      var _ = changed.awaitNanos(nanos);
+      var _ = condition.awaitNanos(nanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);

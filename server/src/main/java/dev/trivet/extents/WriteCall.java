@@ -14,12 +14,15 @@ import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives one extent from another node. The next message is requested only when the last one is
+ * Receives one extent from another node. A further message is requested for each one that is
  * written, and the response is sent only when the file is durable.
  *
  * <p>gRPC calls it from one thread at a time, including for cancellation.
  */
 final class WriteCall implements StreamObserver<ExtentWrite> {
+  /** The network delivers this many frames while the writer waits for the disk. */
+  private static final int PIPELINED_FRAMES = 4;
+
   private final LocalExtents local;
   private final ServerCallStreamObserver<ExtentWritten> call;
   private final Runnable onEnd;
@@ -99,7 +102,7 @@ final class WriteCall implements StreamObserver<ExtentWrite> {
         local.receive(
             ExtentId.of(header.getId()), header.getBeganMillis(), header.getMayUseReserve());
     writer.skipCrc64();
-    call.request(1);
+    call.request(writer.isPipelined() ? PIPELINED_FRAMES : 1);
   }
 
   private void append(ExtentFrame frame) {

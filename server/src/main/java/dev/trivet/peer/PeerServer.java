@@ -12,6 +12,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -34,6 +36,9 @@ public final class PeerServer implements AutoCloseable {
   private static final long CLOSE_SECONDS = 2;
   private static final long HANDSHAKE_SECONDS = 10;
   private static final Set<String> PROMPT = Set.of(PeersGrpc.SERVICE_NAME, LeasesGrpc.SERVICE_NAME);
+
+  /** Netty's default of 64 KiB takes five system calls for one frame of an extent. */
+  private static final int MAX_READ_BYTES = 256 << 10;
 
   private final Server server;
   private final ExecutorService calls;
@@ -67,6 +72,9 @@ public final class PeerServer implements AutoCloseable {
             .channelType(EpollServerSocketChannel.class)
             .bossEventLoopGroup(NetworkLoops.group())
             .workerEventLoopGroup(NetworkLoops.group())
+            .withChildOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new AdaptiveRecvByteBufAllocator(64, 2048, MAX_READ_BYTES))
             .executor(MoreExecutors.directExecutor())
             .callExecutor(new CallThreads(calls))
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,27 @@ final class LocalExtentsTest {
     }
     assertThat(Bytes.read(local, ID, 0, size)).isEqualTo(payload);
     assertFails(ErrorCode.INVALID_RANGE, () -> Bytes.read(local, ID, 1, size));
+  }
+
+  @Test
+  void aLargeFileIsTheSameWhetherOrNotItsWriterIsPipelined() throws IOException {
+    byte[] payload = Bytes.random(new Random(1), (9 << 20) + 5);
+    LocalExtents local = open();
+    Bytes.store(local, ID, payload);
+    Path pipelined = Files.move(file(), folder.resolve("pipelined"));
+    local.delete(ID);
+    List<ExtentWriter> others =
+        IntStream.range(0, 7).mapToObj(i -> local.receive(new ExtentId(0, i), 1)).toList();
+
+    Bytes.store(local, ID, payload);
+    others.forEach(ExtentWriter::close);
+
+    assertThat(others.getLast().isPipelined()).isFalse();
+    assertThat(Files.mismatch(file(), pipelined)).isEqualTo(-1);
+    assertThat(Arrays.mismatch(readAll(file()), payload)).isEqualTo(-1);
+    try (ExtentWriter next = local.receive(new ExtentId(0, 0), 1)) {
+      assertThat(next.isPipelined()).isTrue();
+    }
   }
 
   @Test

@@ -2,10 +2,10 @@ package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.extents.Crc64Checksum;
+import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Content;
 import dev.trivet.state.objects.Checksums;
-import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -39,26 +39,21 @@ final class ContentDigests {
   }
 
   void update(ByteString bytes) {
-    bytes.asReadOnlyByteBufferList().forEach(this::update);
-  }
-
-  /** Leaves the buffer's position unchanged. */
-  void update(ByteBuffer bytes) {
     if (result != null) {
       throw new IllegalStateException("the content has ended");
     }
-    sizeBytes += bytes.remaining();
+    sizeBytes += bytes.size();
     update(md5, bytes);
     update(sha1, bytes);
     update(sha256, bytes);
     if (crc != null) {
-      crc.update(bytes.duplicate());
+      ByteArrays.forEach(bytes, crc::update);
     }
   }
 
-  private static void update(@Nullable MessageDigest digest, ByteBuffer bytes) {
+  private static void update(@Nullable MessageDigest digest, ByteString bytes) {
     if (digest != null) {
-      digest.update(bytes.duplicate());
+      ByteArrays.forEach(bytes, digest::update);
     }
   }
 

@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Estimates the free space of the fullest reachable member.
  *
- * <p>This node's disk is measured for every request. The other members are polled on demand, at
- * most once a second. Every member stores everything, so what this node's disk has lost since the
- * last poll is subtracted from theirs, whichever node took the bytes.
+ * <p>This node's {@link DiskSpace} is consulted for every request. The other members are polled on
+ * demand, at most once a second. Every member stores everything, so what this node's disk has lost
+ * since the last poll is subtracted from theirs, whichever node took the bytes.
  *
  * <p>Thread-safe. At most one poll runs at a time, on a virtual thread.
  */

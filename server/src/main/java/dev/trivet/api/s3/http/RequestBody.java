@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,14 @@ final class RequestBody extends InputStream {
   /** The same before the first read, when the request may still wait for a permit. */
   private static final int FULL_UNREAD_BYTES = 16 << 10;
 
+  /**
+   * A few bodies of the process get this much more room once as much has been read from them. Each
+   * pause of the socket costs two wake-ups.
+   */
+  private static final int EXTRA_BYTES = 1 << 20;
+
+  private static final Semaphore EXTRA_ROOM = new Semaphore(6);
+
   /** Only exceeded when a client shuts down its side and Netty drains the kernel's buffer. */
   private static final int MAX_QUEUED_BYTES = 1 << 20;
 
@@ -34,6 +43,11 @@ final class RequestBody extends InputStream {
   private final Runnable onRoom;
 
   private int queuedBytes;
+  private long readBytes;
+
+  /** {@link #EXTRA_BYTES} while this body holds a permit of {@link #EXTRA_ROOM}, otherwise 0. */
+  private int extraBytes;
+
   private boolean isBeingRead;
   private boolean isFull;
   private boolean isEnded;
@@ -54,14 +68,15 @@ final class RequestBody extends InputStream {
   void add(ByteBuf piece, boolean isLast) {
     lock.lock();
     try {
-      if (queuedBytes > MAX_QUEUED_BYTES) {
+      if (queuedBytes > MAX_QUEUED_BYTES + extraBytes) {
         fail(S3Error.INCOMPLETE_BODY);
       }
       if (failure != null || !piece.isReadable()) {
         piece.release();
       } else {
         queuedBytes += piece.readableBytes();
-        isFull |= !isLast && queuedBytes >= (isBeingRead ? FULL_BYTES : FULL_UNREAD_BYTES);
+        isFull |=
+            !isLast && queuedBytes >= (isBeingRead ? FULL_BYTES + extraBytes : FULL_UNREAD_BYTES);
         enqueue(piece, isLast);
       }
       isEnded |= isLast;
@@ -95,6 +110,10 @@ final class RequestBody extends InputStream {
       pieces.forEach(ByteBuf::release);
       pieces.clear();
       queuedBytes = 0;
+      if (extraBytes > 0) {
+        extraBytes = 0;
+        EXTRA_ROOM.release();
+      }
       isFull = false;
       changed.signal();
     } finally {
@@ -183,7 +202,11 @@ final class RequestBody extends InputStream {
       collector = null;
     }
     queuedBytes -= count;
-    if (isFull && queuedBytes <= FULL_BYTES / 2) {
+    readBytes += count;
+    if (isFull && extraBytes == 0 && readBytes >= EXTRA_BYTES && EXTRA_ROOM.tryAcquire()) {
+      extraBytes = EXTRA_BYTES;
+    }
+    if (isFull && queuedBytes <= (FULL_BYTES + extraBytes) / 2) {
       isFull = false;
       onRoom.run();
     }

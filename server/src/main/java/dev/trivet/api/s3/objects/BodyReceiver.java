@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.objects;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.api.blobs.ContentUpload;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.call.Transfers;
@@ -7,6 +8,7 @@ import dev.trivet.api.s3.call.Transfers.Kind;
 import dev.trivet.api.s3.call.Transfers.Permit;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.DiskThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -42,6 +44,7 @@ public final class BodyReceiver {
   private final Transfers transfers;
   private final Semaphore direct = new Semaphore(MAX_DIRECT);
   private final Semaphore flushing = new Semaphore(MAX_FLUSHING, true);
+  private final DiskThreads spoolThreads = new DiskThreads(MAX_FLUSHING);
 
   /**
    * @param spoolDirectory on the node's data disk
@@ -104,13 +107,14 @@ public final class BodyReceiver {
   private boolean stream(InputStream body, ByteBuffer first, long maxBytes, ContentUpload upload) {
     try {
       upload.write(first);
-      byte[] piece = new byte[DIRECT_PIECE_BYTES];
       while (true) {
+        // A new array each time, because the replicas' queues keep it.
+        byte[] piece = new byte[DIRECT_PIECE_BYTES];
         long startNanos = System.nanoTime();
         int count = read(body, piece);
         boolean isSlow = System.nanoTime() - startNanos > SLOW_NANOS;
         requireAllowed(upload.sizeBytes() + count, maxBytes);
-        upload.write(ByteBuffer.wrap(piece, 0, count));
+        upload.write(UnsafeByteOperations.unsafeWrap(piece, 0, count));
         if (count < piece.length || isSlow) {
           upload.endExtent();
           return count < piece.length;
@@ -129,19 +133,21 @@ public final class BodyReceiver {
     ByteBuffer buffer = ByteBuffer.wrap(bytes, 0, unstored);
     // Linux unlinks it right after opening, so a crash leaves nothing behind.
     try (FileChannel file =
-        FileChannel.open(
-            spoolDirectory.resolve("upload-" + UUID.randomUUID()),
-            StandardOpenOption.CREATE_NEW,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE)) {
+        spoolThreads.call(
+            () ->
+                FileChannel.open(
+                    spoolDirectory.resolve("upload-" + UUID.randomUUID()),
+                    StandardOpenOption.CREATE_NEW,
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.DELETE_ON_CLOSE))) {
       long spooled = 0;
       do {
         spooled += buffer.remaining();
         requireAllowed(upload.sizeBytes() + spooled, maxBytes);
         upload.requireSpace();
         while (buffer.hasRemaining()) {
-          file.write(buffer);
+          var _ = spoolThreads.call(() -> file.write(buffer));
         }
         if (spooled >= SEGMENT_BYTES) {
           flush(file, buffer, upload);
@@ -160,12 +166,12 @@ public final class BodyReceiver {
   private void flush(FileChannel file, ByteBuffer buffer, ContentUpload upload) throws IOException {
     try (Permit _ = awaitFlushing()) {
       file.position(0);
-      while (file.read(buffer.clear()) >= 0) {
+      while (spoolThreads.call(() -> file.read(buffer.clear())) >= 0) {
         upload.write(buffer.flip());
       }
       upload.endExtent();
     }
-    file.truncate(0);
+    spoolThreads.run(() -> file.truncate(0));
   }
 
   /** Needs no timeout: the holders depend only on disks and peers, which have their own. */

@@ -1,4 +1,4 @@
-package dev.trivet.extents;
+package dev.trivet.extents.io;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
@@ -11,10 +11,10 @@ import java.nio.ByteBuffer;
  * Passes the arrays behind a {@link ByteString} to a checksum. Protobuf otherwise offers only
  * read-only buffers, which the JDK's checksums copy before they read them.
  */
-final class ByteArrays extends ByteOutput {
+public final class ByteArrays extends ByteOutput {
   /** Reads a range of an array; must not change or retain it. */
   @FunctionalInterface
-  interface Reader {
+  public interface Reader {
     void read(byte[] array, int offset, int length);
   }
 
@@ -24,7 +24,7 @@ final class ByteArrays extends ByteOutput {
     this.reader = reader;
   }
 
-  static void forEach(ByteString bytes, Reader reader) {
+  public static void forEach(ByteString bytes, Reader reader) {
     try {
       UnsafeByteOperations.unsafeWriteTo(bytes, new ByteArrays(reader));
     } catch (IOException e) {

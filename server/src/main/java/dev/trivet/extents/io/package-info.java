@@ -1,0 +1,11 @@
+/**
+ * How bulk data moves through memory and onto a disk. This package knows no file format.
+ *
+ * <p>{@code DiskThreads} keeps blocking I/O off the carriers of virtual threads. {@code
+ * DirectWriter} writes a large file while its caller receives the next bytes. {@code ByteArrays}
+ * avoids protobuf's copies.
+ */
+@NullMarked
+package dev.trivet.extents.io;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Tests of disk threads and direct writes. */
+@NullMarked
+package dev.trivet.extents.io;
+
+import org.jspecify.annotations.NullMarked;
