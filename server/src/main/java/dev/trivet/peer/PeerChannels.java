@@ -7,6 +7,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollSocketChannel;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +19,10 @@ import java.util.concurrent.TimeUnit;
 public final class PeerChannels implements PeerNetwork, AutoCloseable {
   /** The largest message between nodes: a command or an extent frame, plus overhead. */
   static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  /** HTTP/2 writes up to the high mark at once. The default would cut an extent's frame in four. */
+  private static final WriteBufferWaterMark WRITE_BUFFER =
+      new WriteBufferWaterMark(256 << 10, 512 << 10);
 
   private final PeerTrust trust;
   private final String clusterId;
@@ -127,6 +133,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
     return builder
         .channelType(EpollSocketChannel.class)
         .eventLoopGroup(NetworkLoops.group())
+        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER)
         .intercept(new Handshake.Password(trust.secret()))
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(4, TimeUnit.SECONDS)
