@@ -2,17 +2,22 @@ package dev.trivet.extents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -64,17 +69,37 @@ final class QuorumWriteTest {
     assertFails(ErrorCode.NO_QUORUM_FOR_DATA, quorumWrite);
   }
 
+  @Test
+  void theSlowestDiskIsKeptWhileTheOthersHaveWork() throws Exception {
+    List<Gated> disks = Stream.of(0, 4, 4).map(frames -> new Gated(new Semaphore(frames))).toList();
+    QuorumWrite quorumWrite = start(disks.toArray(Destination[]::new));
+    int frames = 2 * QuorumWrite.MAX_WAITING;
+    FutureTask<Integer> dropped =
+        new FutureTask<>(
+            () -> {
+              Collections.nCopies(frames, ExtentFrame.getDefaultInstance())
+                  .forEach(quorumWrite::offer);
+              return quorumWrite.finish(ExtentEnd.getDefaultInstance());
+            });
+
+    Thread.startVirtualThread(dropped);
+    await().during(Duration.ofMillis(1500)).until(() -> !dropped.isDone());
+    disks.forEach(disk -> disk.frames().release(frames));
+
+    assertThat(dropped.get()).isZero();
+  }
+
   private static void assertFails(ErrorCode code, QuorumWrite quorumWrite) {
     assertThatThrownBy(() -> quorumWrite.finish(ExtentEnd.getDefaultInstance()))
         .isInstanceOfSatisfying(TrivetException.class, e -> assertThat(e.code()).isEqualTo(code));
   }
 
-  private QuorumWrite start(Fake... disks) {
+  private QuorumWrite start(Destination... disks) {
     return QuorumWrite.start(
         List.of(disks),
         ExtentHeader.getDefaultInstance(),
         () -> TimeUnit.HOURS.toNanos(1),
-        new Semaphore(0),
+        new Semaphore(1),
         ended::countDown);
   }
 
@@ -91,6 +116,36 @@ final class QuorumWriteTest {
 
   private static Fake voter(@Nullable ErrorCode failure) {
     return new Fake(true, failure);
+  }
+
+  /** A disk that takes one frame for each permit. */
+  private record Gated(Semaphore frames) implements Destination {
+    @Override
+    public String name() {
+      return "gated";
+    }
+
+    @Override
+    public boolean isVoter() {
+      return true;
+    }
+
+    @Override
+    public void begin(ExtentHeader header) {}
+
+    @Override
+    public void write(ExtentFrame frame) {
+      frames.acquireUninterruptibly();
+    }
+
+    @Override
+    public void finish(ExtentEnd end) {}
+
+    @Override
+    public void abandon() {}
+
+    @Override
+    public void cancel() {}
   }
 
   /**
