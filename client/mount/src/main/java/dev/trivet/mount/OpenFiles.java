@@ -273,6 +273,8 @@ final class OpenFiles extends BufferedFiles<OpenFile> {
 
   /** As {@link #syncAll}, for the files that were dirty at the previous call too. */
   void writeBackOld() {
+    // An idle mount has no other occasion to give up its cache.
+    cache.trim();
     writeBack(file -> file.isOld() && !file.inode().isRemoved(), changes::drainUnlessReplicating);
   }
 

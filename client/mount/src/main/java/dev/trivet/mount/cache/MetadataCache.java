@@ -65,7 +65,8 @@ public final class MetadataCache {
     }
   }
 
-  private synchronized void trim() {
+  /** Evicts what exceeds the limit, which falls when other mounts need the budget. */
+  public synchronized void trim() {
     entries.trim(requests.isEmpty() ? committedSequence.getAsLong() : requests.firstKey());
   }
 
