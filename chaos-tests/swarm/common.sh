@@ -182,7 +182,7 @@ install_trivet() {
   use_installed_login
 }
 
-# in_image ARGUMENT...: the quickstart's alias for `trivet`, on server $manager. The paths are those of that server. Needs LAB_SSH=1.
+# in_image ARGUMENT...: the quickstart's alias without the caller's directory and variables, on server $manager. The paths are those of that server. Needs LAB_SSH=1.
 in_image() {
   mkdir -p "$XDG_CONFIG_HOME/trivet"
   ON_TIMEOUT=1500 on "$manager" run --rm --pull never --name trivet-command --network host -v /var/run/docker.sock:/var/run/docker.sock \

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the image's entry point outside a container, in the image's directory layout. */
 final class ImageEntrypointIT {
@@ -81,6 +82,22 @@ final class ImageEntrypointIT {
   void aLimitThatIsTooLowGetsAWarningAndTheMinimumSizes() throws Exception {
     assertThat(runLimited("memory.max", "" + (100 << 20), "", "serve"))
         .contains("limit is 100 MiB, but serve needs 512 MiB", "-XX:MaxHeapSize=" + (192 << 20));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "backup create --repo",
+        "volume export data",
+        "snapshot save",
+        "blob cp trivet:bucket/key"
+      })
+  void aCommandRefusesToWriteIntoTheContainer(String command) throws Exception {
+    Path file = Path.of("/dev/shm").resolve(home.getFileName());
+
+    assertThat(run("", (command + " " + file + " --endpoints 127.0.0.1:1").split(" ", -1)))
+        .contains(file + " is inside the container");
+    assertThat(file).doesNotExist();
   }
 
   /** Prints the JVM's flags, in a mount namespace whose cgroup directory has only one file. */

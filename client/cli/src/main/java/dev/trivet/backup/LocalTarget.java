@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.files.Attributes;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class LocalTarget {
 
   /** Creates the directory if it does not exist. */
   TargetDirectory root(Path path) {
+    ContainerFiles.requirePersistent(path);
     boolean isNew = !Files.isDirectory(path);
     try {
       return new Directory(Files.createDirectories(path).toRealPath(), isNew);

@@ -1,4 +1,4 @@
-/** Describes failures, above all those of local files, in messages for users. */
+/** Checks where local files are written, and describes failures in messages for users. */
 @NullMarked
 package dev.trivet.localio;
 

@@ -10,6 +10,7 @@ import dev.trivet.doctor.MachineChecks;
 import dev.trivet.doctor.NodeChecks;
 import dev.trivet.doctor.SupportBundle;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -77,6 +78,7 @@ public final class DoctorCommand implements Callable<Integer> {
     String time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replaceAll("[-:]", "");
     Path given = Path.of(name);
     Path file = Files.isDirectory(given) ? given.resolve("trivet-bundle-" + time + ".zip") : given;
+    ContainerFiles.requirePersistent(file);
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(file + " exists; name a new file for the bundle");
     }

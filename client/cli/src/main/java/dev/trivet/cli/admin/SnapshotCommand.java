@@ -5,6 +5,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.SnapshotFile;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.snapshot.SnapshotReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +47,7 @@ public final class SnapshotCommand {
           Path file,
       @Option(names = "--force", description = "Overwrite an existing file.") boolean force)
       throws IOException {
+    ContainerFiles.requirePersistent(file);
     if (!force && Files.exists(file)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           file + " already exists; use --force to overwrite it");

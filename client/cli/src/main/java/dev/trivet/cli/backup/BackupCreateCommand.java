@@ -5,6 +5,7 @@ import dev.trivet.backup.LostData;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
+import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
@@ -15,8 +16,10 @@ import dev.trivet.client.Durations;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -102,6 +105,9 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   private BackupSummary backUp(Retention retention) {
     try (Storage storage = repo.storage(accessKey)) {
+      if (storage instanceof DirectoryStorage) {
+        ContainerFiles.requirePersistent(Path.of(storage.location()));
+      }
       BackupSummary backup;
       try (TerminalProgress progress = new TerminalProgress(output);
           TrivetClient client = connection.connect()) {

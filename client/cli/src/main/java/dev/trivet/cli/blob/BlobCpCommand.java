@@ -5,6 +5,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
@@ -153,6 +154,7 @@ final class BlobCpCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "'" + destination + "' is not a valid destination for a file");
     }
+    ContainerFiles.requirePersistent(file);
     Path directory = file.getParent();
     if (directory != null && !Files.exists(directory)) {
       // A blob that is missing must not leave new directories behind.

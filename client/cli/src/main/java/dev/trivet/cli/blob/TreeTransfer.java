@@ -5,6 +5,7 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
@@ -166,6 +167,7 @@ final class TreeTransfer {
           "no blobs under " + new BlobAddress(bucket, prefix));
     }
     if (!options.isDryRun()) {
+      ContainerFiles.requirePersistent(tree.root());
       Files.createDirectories(tree.root());
     }
     objects.values().forEach(object -> progress.expect(object.getSizeBytes()));

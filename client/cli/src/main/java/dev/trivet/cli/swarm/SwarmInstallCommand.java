@@ -4,6 +4,7 @@ import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.swarm.Installation;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
@@ -79,6 +80,9 @@ final class SwarmInstallCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--node-memory is " + nodeMemory + "; it must be at least 512m");
     }
+    if (stackDirectory != null) {
+      ContainerFiles.requirePersistent(stackDirectory);
+    }
     Installation.Request request =
         new Installation.Request(
             SwarmOptions.words(servers),
@@ -96,6 +100,11 @@ final class SwarmInstallCommand implements Callable<Integer> {
   }
 
   private void print(Installation.Result result) {
+    if (ContainerFiles.isEphemeral(result.settings())) {
+      output.hint(
+          "warning: %s is removed with this container; mount its directory and run the command again"
+              .formatted(result.settings()));
+    }
     Json json =
         Json.object()
             .put("endpoints", result.endpoints())

@@ -8,6 +8,7 @@ import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.cli.ArchiveSummary;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -50,6 +51,7 @@ final class VolumeExportCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Compression compression = Compression.ofName(file);
     if (!file.equals("-")) {
+      ContainerFiles.requirePersistent(Path.of(file));
       requirePlaceForFile(Path.of(file));
     }
     try (TrivetClient client = connection.connect()) {
