@@ -77,6 +77,11 @@ final class ClientConfiguration {
     return writePrivate(settings.resolveSibling("s3.env"), exports(variables));
   }
 
+  /** Writes the certificate for browsers and system trust stores next to the settings file. */
+  static Path writeBrowserCa(Path settings, String certificate) {
+    return writePrivate(settings.resolveSibling("browser-ca.pem"), certificate);
+  }
+
   static String exports(Map<String, String> variables) {
     return variables.entrySet().stream()
         .map(

@@ -7,9 +7,11 @@ import dev.trivet.swarm.pki.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +77,15 @@ record Credentials(
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception("cannot read the CA key " + keyFile + ": " + e, e);
     }
+  }
+
+  /**
+   * The CA's certificate, constrained to the nodes' names. Empty unless the installer made the CA.
+   */
+  Optional<String> browserCa() {
+    return ca.isEmpty() || !caKey.contains(ca)
+        ? Optional.empty()
+        : Optional.of(authority(null).constrainedTo(names(), Instant.now()));
   }
 
   @Override

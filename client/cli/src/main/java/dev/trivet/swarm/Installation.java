@@ -183,7 +183,15 @@ public final class Installation {
     // Everything is read first, so that nothing delays authentication once the nodes are up.
     Set<String> names = session.swarm().secrets().keySet();
     String caName = variables.getOrDefault(StackVariables.AUTHORITY, "");
-    String certificateName = variables.getOrDefault(StackVariables.CERTIFICATE, "");
+    String caKeyName = Secrets.current(Secrets.CA_KEY, names);
+    // The nodes' certificates differ after a server was replaced.
+    List<String> certificates =
+        Stream.concat(
+                Stream.of(variables.getOrDefault(StackVariables.CERTIFICATE, "")),
+                before.nodes().values().stream()
+                    .map(node -> node.secret(Deployment.CERTIFICATE_FILE)))
+            .distinct()
+            .toList();
     String driverName = variables.getOrDefault(StackVariables.DRIVER_PASSWORD, "");
     String rootName = Secrets.current(Secrets.ROOT_PASSWORD, names);
     String idName = Secrets.current(Secrets.S3_ID, names);
@@ -192,8 +200,11 @@ public final class Installation {
         SecretReader.read(
             session,
             image.reference(),
-            List.of(caName, certificateName, driverName, rootName, idName, keyName));
-    Credentials credentials = Credentials.of(contents, caName, List.of(certificateName), names);
+            Stream.concat(
+                    Stream.of(caName, caKeyName, driverName, rootName, idName, keyName),
+                    certificates.stream())
+                .toList());
+    Credentials credentials = Credentials.of(contents, caName, certificates, names);
     // The authentication of a cluster that was deployed by hand is left to its operator.
     boolean managesUsers = isSecure && !credentials.rootPassword().isEmpty();
 
@@ -224,6 +235,13 @@ public final class Installation {
                   servers.hosts(),
                   credentials.ca(),
                   hasAuthentication ? cluster.login().orElse(null) : null);
+      credentials
+          .browserCa()
+          .ifPresent(
+              ca ->
+                  progress.say(
+                      "wrote the CA for browsers to "
+                          + ClientConfiguration.writeBrowserCa(settings, ca)));
       Path s3 = null;
       if (managesUsers) {
         AccessKey key =

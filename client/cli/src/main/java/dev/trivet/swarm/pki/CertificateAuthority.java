@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Date;
+import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -24,8 +26,10 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
@@ -48,6 +52,8 @@ public final class CertificateAuthority {
   private static final Pattern DNS_NAME =
       Pattern.compile(
           "(?=.{1,253}$)(\\*\\.)?([a-zA-Z0-9-]{1,63}\\.)*[a-zA-Z0-9-]*[a-zA-Z][a-zA-Z0-9-]*");
+  private static final List<String> PRIVATE_NETWORKS =
+      List.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16");
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** A certificate and its private key, as PEM. */
@@ -73,10 +79,7 @@ public final class CertificateAuthority {
       KeyPair keys = newKeys();
       X500Name name = new X500Name("CN=Trivet CA %08x".formatted(RANDOM.nextInt()));
       X509v3CertificateBuilder builder =
-          begin(name, name, keys.getPublic(), now, now.plus(CA_VALIDITY))
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-              .addExtension(
-                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+          beginAuthority(name, keys.getPublic(), now, now.plus(CA_VALIDITY));
       return sign(builder, keys.getPrivate(), keys);
     } catch (GeneralSecurityException | IOException | OperatorCreationException e) {
       throw new IllegalStateException("every Java runtime can sign with P-256", e);
@@ -126,6 +129,48 @@ public final class CertificateAuthority {
   }
 
   /**
+   * Returns a second certificate of this CA, as PEM, with name constraints (RFC 5280, 4.2.1.10). A
+   * client that trusts only it accepts the CA for these names, their subdomains, localhost and
+   * private IPv4 addresses.
+   *
+   * <p>The first certificate has no constraints, because its clients would reject the nodes as soon
+   * as their certificate got another name.
+   */
+  public String constrainedTo(Collection<String> names, Instant now) {
+    // A type of name that is not listed would be unconstrained, so both types are always listed.
+    GeneralSubtree[] permitted =
+        Stream.concat(
+                PRIVATE_NETWORKS.stream()
+                    .map(network -> new GeneralName(GeneralName.iPAddress, network)),
+                Stream.concat(Stream.of("localhost"), names.stream())
+                    .map(CertificateAuthority::subtreeOf))
+            .distinct()
+            .map(GeneralSubtree::new)
+            .toArray(GeneralSubtree[]::new);
+    try {
+      X500Name name = new JcaX509CertificateHolder(certificate).getSubject();
+      KeyPair keys = new KeyPair(certificate.getPublicKey(), key);
+      X509v3CertificateBuilder builder =
+          beginAuthority(name, keys.getPublic(), now, certificate.getNotAfter().toInstant())
+              .addExtension(
+                  Extension.extendedKeyUsage,
+                  false,
+                  new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+              .addExtension(Extension.nameConstraints, true, new NameConstraints(permitted, null));
+      return sign(builder, key, keys).certificate();
+    } catch (GeneralSecurityException | IOException | OperatorCreationException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot sign with the CA's key: " + e.getMessage(), e);
+    }
+  }
+
+  private static GeneralName subtreeOf(String name) {
+    return IPAddress.isValid(name)
+        ? new GeneralName(GeneralName.iPAddress, name + (name.contains(":") ? "/128" : "/32"))
+        : new GeneralName(GeneralName.dNSName, name.startsWith("*.") ? name.substring(2) : name);
+  }
+
+  /**
    * Checks names before anything depends on them.
    *
    * @throws TrivetException INVALID_ARGUMENT unless each is a DNS name or an IP address
@@ -149,6 +194,15 @@ public final class CertificateAuthority {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     return generator.generateKeyPair();
+  }
+
+  private static X509v3CertificateBuilder beginAuthority(
+      X500Name name, PublicKey key, Instant now, Instant end)
+      throws GeneralSecurityException, IOException {
+    return begin(name, name, key, now, end)
+        .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+        .addExtension(
+            Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
   }
 
   private static X509v3CertificateBuilder begin(
