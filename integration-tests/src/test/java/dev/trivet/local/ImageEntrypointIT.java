@@ -48,6 +48,12 @@ final class ImageEntrypointIT {
   }
 
   @Test
+  void noMachineCodeIsLoadedFromTheAotCache() throws Exception {
+    assertThat(run("-XX:+PrintCommandLineFlags --dry-run", "serve"))
+        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+  }
+
+  @Test
   void theDriverStackCanStartTheAgent() throws Exception {
     assertThat(run("-Xmx24m", "volume-agent")).contains("usage: VolumeAgent");
   }
