@@ -20,7 +20,7 @@ sql_servers() {
 sql() { PGPASSWORD=$POSTGRES_PASSWORD timeout "${SQL_TIMEOUT:-60}" psql -XAtq -c "$1" "host=$(<"$work/sql-hosts") user=postgres connect_timeout=${SQL_TIMEOUT:-60}"; }
 
 deploy_postgres() {
-  on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" -c "$home/deploy/examples/postgres-port.yml" postgres
+  on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" postgres
   sql_servers 1 2 3
   within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'
 }

@@ -8,7 +8,8 @@ services:
     environment:
       MARIADB_ROOT_PASSWORD: "${MARIADB_ROOT_PASSWORD:?set it to the password of the user root}"
     volumes: ["data:/var/lib/mysql"]
-    # Clients join this network and connect to "db". mariadb-port.yml publishes a port.
+    # Published on the server that runs it. Remove the port if all clients are services: they reach it as "db" on the network below.
+    ports: [{target: 3306, published: 3306, mode: host}]
     networks: [clients]
     stop_grace_period: 30s
     deploy:

@@ -4,6 +4,7 @@
 #   trivet role grant patroni readwrite key --prefix /service/
 #   export TRIVET_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 PATRONI_ETCD3_PASSWORD POSTGRES_PASSWORD=... REPLICATION_PASSWORD=...
 #   docker stack deploy -c deploy/examples/patroni.yml patroni
+#   psql 'host=10.0.0.1,10.0.0.2 port=5433 user=postgres target_session_attrs=read-write'
 # PostgreSQL replicates the data itself here, so each server keeps its copy on a local volume.
 version: "3.8"
 
@@ -14,7 +15,7 @@ x-db: &db
   configs: [{source: patroni, target: /etc/patroni.yml}]
   secrets: [{source: authority, target: ca.pem}]
   volumes: ["data:/var/lib/postgresql/data"]
-  # Clients join this network and connect to "db-1" or "db-2". patroni-port.yml publishes a port.
+  ports: [{target: 5432, published: 5433, mode: host}]
   networks: [clients]
   stop_signal: SIGTERM
   stop_grace_period: 30s

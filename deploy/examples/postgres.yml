@@ -1,5 +1,6 @@
 # PostgreSQL on a Trivet volume. If its server is lost, swarm starts it on another one, with every commit. See docs/how-to/examples.md
 #   POSTGRES_PASSWORD=... docker stack deploy -c deploy/examples/postgres.yml postgres
+#   psql -h 10.0.0.1,10.0.0.2,10.0.0.3 -U postgres
 version: "3.8"
 
 services:
@@ -9,7 +10,8 @@ services:
       POSTGRES_PASSWORD: "${POSTGRES_PASSWORD:?set it to the password of the user postgres}"
       PGDATA: /var/lib/postgresql/data/pgdata
     volumes: ["data:/var/lib/postgresql/data"]
-    # Clients join this network and connect to "db". postgres-port.yml publishes a port.
+    # Published on the server that runs it. Remove the port if all clients are services: they reach it as "db" on the network below.
+    ports: [{target: 5432, published: 5432, mode: host}]
     networks: [clients]
     stop_grace_period: 30s
     deploy:
