@@ -2,6 +2,7 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.frames.FrameFuzzTarget;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,9 +17,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A short seeded Jazzer run of each of the {@link FuzzTargets}. For a longer search, set the
- * properties {@code trivet.fuzz.runs} and {@code trivet.fuzz.seed}. A failure shows its input in
- * Base64.
+ * A short seeded Jazzer run of each of the {@link FuzzTargets} and of the frame parser. For a
+ * longer search, set the properties {@code trivet.fuzz.runs} and {@code trivet.fuzz.seed}. A
+ * failure shows its input in Base64.
  */
 @Tag("system")
 final class FuzzIT {
@@ -32,6 +33,7 @@ final class FuzzIT {
 
   static Stream<Arguments> targets() {
     return Stream.of(
+        Arguments.of(FrameFuzzTarget.class, FrameFuzzTarget.seeds()),
         Arguments.of(FuzzTargets.Signature.class, FuzzTargets.Signature.seeds()),
         Arguments.of(FuzzTargets.Chunks.class, FuzzTargets.Chunks.seeds()),
         Arguments.of(FuzzTargets.Xml.class, FuzzTargets.Xml.seeds()),
@@ -45,6 +47,7 @@ final class FuzzIT {
     for (int i = 0; i < seeds.size(); i++) {
       Files.write(corpus.resolve("seed" + i), seeds.get(i));
     }
+    String tested = target == FrameFuzzTarget.class ? "dev.trivet.frames." : "dev.trivet.api.s3.";
     ProcessBuilder jazzer =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -57,8 +60,8 @@ final class FuzzIT {
             classPath(),
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + target.getName(),
-            "--instrumentation_includes=dev.trivet.api.s3.**",
-            "--custom_hook_includes=dev.trivet.api.s3.**",
+            "--instrumentation_includes=" + tested + "**",
+            "--custom_hook_includes=" + tested + "**",
             "-seed=" + SEED,
             "-runs=" + RUNS,
             "-max_len=2048",
@@ -70,7 +73,7 @@ final class FuzzIT {
     String output =
         ChildProcess.run(jazzer.directory(directory.toFile()), directory.resolve("output"));
 
-    assertThat(output).contains("Instrumented dev.trivet.api.s3.", "Done " + RUNS + " runs");
+    assertThat(output).contains("Instrumented " + tested, "Done " + RUNS + " runs");
   }
 
   private static String classPath() {
