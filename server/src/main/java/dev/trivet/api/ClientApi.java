@@ -50,6 +50,7 @@ import dev.trivet.api.port.Served;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.api.volumes.FramedReads;
 import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
@@ -252,6 +253,8 @@ public final class ClientApi implements AutoCloseable {
             unsigned, floors.store(), floors.extents(), space, floors.clock(), floors.access());
     AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
     FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
+    new FramedReads(floors.log(), floors.store(), floors.extents())
+        .register(frames, monitoring.requests());
     List<BindableService> services =
         List.of(
             keys,

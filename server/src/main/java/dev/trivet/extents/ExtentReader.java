@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /**
@@ -87,16 +88,29 @@ final class ExtentReader implements AutoCloseable {
 
   /** Passes a range to the sink in order, in pieces of at most 256 KiB. */
   void read(long offset, long length, ExtentStorage.Sink sink) {
-    if (offset < 0 || length < 0 || offset > size - length) {
-      throw ErrorCode.INVALID_RANGE.exception(
-          "the extent has " + size + " bytes, asked were " + length + " at " + offset);
-    }
+    requireRange(offset, length);
     long end = offset + length;
     long at = offset;
     while (at < end) {
-      ByteString piece = piece(at, end);
+      ByteString piece = piece(at, end, ByteString::copyFrom);
       sink.accept(piece);
       at += piece.size();
+    }
+  }
+
+  /** Fills a buffer. After a failure, the bytes before its position are valid. */
+  void readInto(long offset, ByteBuffer target) {
+    requireRange(offset, target.remaining());
+    long end = offset + target.remaining();
+    while (target.hasRemaining()) {
+      var _ = piece(end - target.remaining(), end, target::put);
+    }
+  }
+
+  private void requireRange(long offset, long length) {
+    if (offset < 0 || length < 0 || offset > size - length) {
+      throw ErrorCode.INVALID_RANGE.exception(
+          "the extent has " + size + " bytes, asked were " + length + " at " + offset);
     }
   }
 
@@ -116,14 +130,14 @@ final class ExtentReader implements AutoCloseable {
   }
 
   /** A non-empty prefix of the range. It ends before a bad block, which no other node may have. */
-  private ByteString piece(long from, long to) {
+  private <T> T piece(long from, long to, Function<ByteBuffer, T> copy) {
     try {
-      return disk.withBuffer(buffer -> verified(buffer, from, to));
+      return disk.withBuffer(buffer -> copy.apply(verified(buffer, from, to)));
     } catch (IOException e) {
       long firstBlockEnd = roundUp(from + 1);
       if (to > firstBlockEnd) {
         // A later block may be the bad one.
-        return piece(from, firstBlockEnd);
+        return piece(from, firstBlockEnd, copy);
       }
       throw Disk.isUnreadable(e)
           ? ExtentFormat.unreadable(id, e)
@@ -131,7 +145,7 @@ final class ExtentReader implements AutoCloseable {
     }
   }
 
-  private ByteString verified(ByteBuffer buffer, long from, long to) throws IOException {
+  private ByteBuffer verified(ByteBuffer buffer, long from, long to) throws IOException {
     long start = from - from % blockBytes;
     int length = (int) Math.min(roundUp(to) - start, buffer.capacity());
     fill(buffer.limit(length), ExtentFormat.HEADER_BYTES + start);
@@ -153,7 +167,7 @@ final class ExtentReader implements AutoCloseable {
       throw ExtentFormat.corrupt(id, "block " + first + " does not have its checksum");
     }
     buffer.limit((int) Math.min(intact, to - start)).position((int) (from - start));
-    return ByteString.copyFrom(buffer);
+    return buffer;
   }
 
   /** Up to the end of the block, or of the payload. */

@@ -41,6 +41,11 @@ public interface ExtentStorage {
    */
   void read(ExtentId id, long offset, long length, Sink sink);
 
+  /** Like {@link #read}, but fills a buffer from its position to its limit. */
+  default void readInto(ExtentId id, long offset, ByteBuffer target) {
+    read(id, offset, target.remaining(), bytes -> bytes.copyTo(target));
+  }
+
   /**
    * Retains this node's copies of extents even after their last reference is dropped, for a caller
    * that reads many in sequence. Must be called soon after they were looked up in the state.

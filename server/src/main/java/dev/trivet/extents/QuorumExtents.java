@@ -14,6 +14,7 @@ import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Store;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -187,6 +188,23 @@ public final class QuorumExtents implements ExtentStorage {
     throw ErrorCode.EXTENT_UNAVAILABLE.exception(
         "extent %s could be read from no node: %s"
             .formatted(id, failures.stream().map(Failure::text).collect(joining("; "))));
+  }
+
+  @Override
+  public void readInto(ExtentId id, long offset, ByteBuffer target) {
+    int start = target.position();
+    try {
+      var _ =
+          local.readCached(
+              id,
+              reader -> {
+                reader.readInto(offset, target);
+                return true;
+              });
+    } catch (TrivetException _) {
+      // The general path tries the other nodes, and reports the failure.
+      ExtentStorage.super.readInto(id, offset, target.position(start));
+    }
   }
 
   @Override

@@ -2,8 +2,10 @@ package dev.trivet.api.frames;
 
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.ConnectionCaller;
+import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.Frames;
 import dev.trivet.peer.Member;
 import io.grpc.Attributes;
@@ -63,8 +65,15 @@ public final class FrameRouter implements FrameService {
     }
     try {
       return handler.handle(call);
-    } catch (BufferUnderflowException e) {
-      throw ErrorCode.UNREADABLE_REQUEST.exception("a frame of type " + type + " is too short", e);
+    } catch (RuntimeException e) {
+      throw errorOf(e);
     }
+  }
+
+  /** The error that a client gets for a handler's exception. */
+  public static TrivetException errorOf(RuntimeException failure) {
+    return failure instanceof BufferUnderflowException
+        ? ErrorCode.UNREADABLE_REQUEST.exception("a frame is too short", failure)
+        : Statuses.classify(failure);
   }
 }

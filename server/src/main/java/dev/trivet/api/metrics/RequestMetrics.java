@@ -13,6 +13,7 @@ public final class RequestMetrics implements MetricSource {
   private final Map<Api, Traffic> apis = new EnumMap<>(Api.class);
   private final Map<String, MethodMetrics> methods = new ConcurrentHashMap<>();
   private final Map<String, S3Operation> s3Operations = new ConcurrentHashMap<>();
+  private final Map<String, FrameMetrics> frames = new ConcurrentHashMap<>();
   private final NamedTraffic volumes = new NamedTraffic();
   private final NamedTraffic buckets = new NamedTraffic();
 
@@ -42,6 +43,11 @@ public final class RequestMetrics implements MetricSource {
         : s3Operations.computeIfAbsent(operation, _ -> new S3Operation(of(Api.S3), buckets));
   }
 
+  /** The counters of a frame type. The name must come from a fixed set. */
+  public FrameMetrics frames(String type) {
+    return frames.computeIfAbsent(type, _ -> new FrameMetrics(of(Api.VOLUME), volumes));
+  }
+
   MethodMetrics of(MethodDescriptor<?, ?> method) {
     MethodMetrics known = methods.get(method.getFullMethodName());
     return known != null
@@ -53,6 +59,7 @@ public final class RequestMetrics implements MetricSource {
   public void addTo(MetricsPage page) {
     apis.forEach((api, traffic) -> traffic.totals().addTo(page, "trivet_", "api", api.label()));
     methods.values().forEach(method -> method.addTo(page));
+    frames.forEach((type, counters) -> counters.addTo(page, type));
     s3Operations.forEach((name, operation) -> operation.addTo(page, name));
   }
 }

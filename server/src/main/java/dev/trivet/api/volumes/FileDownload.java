@@ -10,12 +10,13 @@ import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Streams a range of a file in messages of 256 KiB. Slices are looked up a few at a time, each time
- * from the current state and with a fencing check, so that no view is held while bytes are sent.
+ * Reads a range of a file. Slices are looked up a few at a time, each time from the current state
+ * and with a fencing check, so that no view is held while bytes are sent.
  *
  * <p>Confined to the stream's thread.
  */
@@ -28,28 +29,18 @@ final class FileDownload {
   private static final ByteString ZEROS = ByteString.copyFrom(new byte[MESSAGE_BYTES]);
 
   private final Store store;
-  private final ExtentStorage extents;
   private final Caller caller;
   private final ReadFileRequest request;
-  private final Consumer<ByteString> sink;
-
-  /** Bytes that do not fill a message yet. */
-  private ByteString collected = ByteString.EMPTY;
+  private final Output output;
 
   /** Slices from one view, and the offset up to which they and the holes between them reach. */
   private record Part(List<Slice> slices, long end, boolean isLast) {}
 
-  FileDownload(
-      Store store,
-      ExtentStorage extents,
-      Caller caller,
-      ReadFileRequest request,
-      Consumer<ByteString> sink) {
+  FileDownload(Store store, Caller caller, ReadFileRequest request, Output output) {
     this.store = store;
-    this.extents = extents;
     this.caller = caller;
     this.request = request;
-    this.sink = sink;
+    this.output = output;
   }
 
   /** To be called once the store is as current as the request demands. */
@@ -66,9 +57,7 @@ final class FileDownload {
       sendZeros(part.end() - at);
       at = part.end();
     } while (!part.isLast());
-    if (!collected.isEmpty()) {
-      flush();
-    }
+    output.end();
   }
 
   private Part next(long at) {
@@ -98,13 +87,12 @@ final class FileDownload {
 
   private void sendSlice(Slice slice) {
     if (slice.hasExtent()) {
-      extents.read(
+      output.extent(
           ExtentId.of(slice.getExtent().getExtentId()),
           slice.getExtent().getOffset(),
-          slice.getLength(),
-          this::send);
+          slice.getLength());
     } else if (slice.hasInline()) {
-      send(slice.getInline());
+      output.bytes(slice.getInline());
     } else {
       sendZeros(slice.getLength());
     }
@@ -112,20 +100,70 @@ final class FileDownload {
 
   private void sendZeros(long count) {
     for (long left = count; left > 0; left -= ZEROS.size()) {
-      send(ZEROS.substring(0, (int) Math.min(left, ZEROS.size())));
+      output.bytes(ZEROS.substring(0, (int) Math.min(left, ZEROS.size())));
     }
   }
 
-  private void send(ByteString bytes) {
-    collected = collected.concat(bytes);
-    while (collected.size() >= MESSAGE_BYTES) {
-      flush();
+  /** Receives the range in order. */
+  interface Output {
+    void bytes(ByteString bytes);
+
+    void extent(ExtentId id, long offset, long length);
+
+    default void end() {}
+  }
+
+  /** Fills a buffer, which must have room for the range. */
+  record IntoBuffer(ExtentStorage extents, ByteBuffer target) implements Output {
+    @Override
+    public void bytes(ByteString bytes) {
+      bytes.copyTo(target);
+    }
+
+    @Override
+    public void extent(ExtentId id, long offset, long length) {
+      extents.readInto(id, offset, target.slice(target.position(), (int) length));
+      target.position(target.position() + (int) length);
     }
   }
 
-  private void flush() {
-    int size = Math.min(collected.size(), MESSAGE_BYTES);
-    sink.accept(collected.substring(0, size));
-    collected = collected.substring(size);
+  /** Produces messages of 256 KiB. */
+  static final class IntoMessages implements Output {
+    private final ExtentStorage extents;
+    private final Consumer<ByteString> sink;
+
+    /** Bytes that do not fill a message yet. */
+    private ByteString collected = ByteString.EMPTY;
+
+    IntoMessages(ExtentStorage extents, Consumer<ByteString> sink) {
+      this.extents = extents;
+      this.sink = sink;
+    }
+
+    @Override
+    public void extent(ExtentId id, long offset, long length) {
+      extents.read(id, offset, length, this::bytes);
+    }
+
+    @Override
+    public void end() {
+      if (!collected.isEmpty()) {
+        flush();
+      }
+    }
+
+    @Override
+    public void bytes(ByteString bytes) {
+      collected = collected.concat(bytes);
+      while (collected.size() >= MESSAGE_BYTES) {
+        flush();
+      }
+    }
+
+    private void flush() {
+      int size = Math.min(collected.size(), MESSAGE_BYTES);
+      sink.accept(collected.substring(0, size));
+      collected = collected.substring(size);
+    }
   }
 }

@@ -183,7 +183,7 @@ final class FileReads {
   private void download(Caller caller, ReadFileRequest request, Consumer<ByteString> sink) {
     awaitApplied(request.getMinIndex());
     awaitJournal(caller, request.getSessionId(), request.getVolume());
-    new FileDownload(store, extents, caller, request, sink).send();
+    new FileDownload(store, caller, request, new FileDownload.IntoMessages(extents, sink)).send();
   }
 
   private static ReadFileResponse data(ByteString bytes) {

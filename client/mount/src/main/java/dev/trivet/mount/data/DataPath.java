@@ -5,6 +5,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.trivet.client.internal.frames.FrameClient;
+import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.client.internal.session.ExtentUpload;
@@ -27,6 +29,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,10 +37,11 @@ import org.slf4j.LoggerFactory;
  * The reads and uploads of one session. Each method blocks for one attempt and throws gRPC's
  * exception if that fails.
  *
- * <p>A read first goes to the nearest node with the log index that the node must have applied. If
- * that fails in any way but a missing name, it is repeated at the leader with a read barrier. The
- * result of the first kind is current only if the session was live when it arrived, so the caller
- * must check that before it uses it. Thread-safe.
+ * <p>A read first goes to the nearest node with the log index that the node must have applied, over
+ * a framed connection if it reads content and one is available. If that fails in any way but a
+ * missing name, it is repeated at the leader with a read barrier. The result of the first kind is
+ * current only if the session was live when it arrived, so the caller must check that before it
+ * uses it. Thread-safe.
  */
 public final class DataPath {
   private static final Logger LOG = LoggerFactory.getLogger(DataPath.class);
@@ -65,6 +69,9 @@ public final class DataPath {
   private final CallActivity activity = new CallActivity();
   private final ReadAhead readAhead;
 
+  /** Null if the channel has no framed connections. */
+  private final @Nullable FramedReader framed;
+
   /**
    * @param isOnlyWriter whether every change that a read must see has been reported here
    */
@@ -72,10 +79,12 @@ public final class DataPath {
     this.channel = channel;
     this.sessionId = sessionId;
     this.isOnlyWriter = isOnlyWriter;
+    FrameClient frames = FrameClient.of(channel);
+    this.framed = frames == null ? null : new FramedReader(frames.nearest(), sessionId, positions);
     this.readAhead =
         new ReadAhead(
             this::fetch,
-            positions::contentVersion,
+            this::contentVersion,
             READ_AHEAD_CHUNKS,
             task -> Thread.ofVirtual().name("read-ahead").start(task));
   }
@@ -95,13 +104,24 @@ public final class DataPath {
    *
    * @param logIndex of the response; 0 if the outcome is unknown
    */
-  public void mutated(MutateRequest request, long logIndex) {
+  public synchronized void mutated(MutateRequest request, long logIndex) {
     positions.mutated(request.getOperationsList(), logIndex);
+    if (framed != null) {
+      framed.mutated(request.getOperationsList(), logIndex);
+    }
   }
 
   /** Later reads must reflect a log index, up to which other mounts have changed these inodes. */
-  public void changed(List<Long> inodes, long logIndex) {
+  public synchronized void changed(List<Long> inodes, long logIndex) {
     positions.changedByOthers(inodes, logIndex);
+    if (framed != null) {
+      inodes.forEach(framed::changed);
+    }
+  }
+
+  /** Synchronized, so that nothing is prefetched for a new version with the old slices. */
+  private synchronized long contentVersion(long inode) {
+    return positions.contentVersion(inode);
   }
 
   /** Makes a unary call. Reads of metadata are tried at the nearest node first. */
@@ -143,6 +163,12 @@ public final class DataPath {
   }
 
   private int fetch(long inode, long offset, ByteBuffer target) {
+    if (framed != null && isOnlyWriter.getAsBoolean() && positions.contentIndex(inode) != 0) {
+      int length = framed.read(inode, offset, target);
+      if (length != NearestCalls.UNSERVED) {
+        return length;
+      }
+    }
     int bytes = Math.min(target.remaining(), MAX_RANGE_BYTES);
     READ_BYTES.acquireUninterruptibly(bytes);
     try {

@@ -45,26 +45,11 @@ final class LogPositions {
     isIndexUnknown = index == 0;
     latestIndex = Math.max(latestIndex, index);
     for (Operation operation : operations) {
-      switch (operation.getKindCase()) {
-        case WRITE -> changed(operation.getWrite().getInode(), index);
-        case ALLOCATE -> changed(operation.getAllocate().getInode(), index);
-        case PUNCH_HOLE -> changed(operation.getPunchHole().getInode(), index);
-        case COPY_RANGE -> changed(operation.getCopyRange().getTargetInode(), index);
-        case SET_ATTRIBUTES -> {
-          if (operation.getSetAttributes().hasSizeBytes()) {
-            changed(operation.getSetAttributes().getInode(), index);
-          }
-        }
-        // These change no content. A node that lacks a new, empty file fails the read instead.
-        case MAKE_NODE,
-            UNLINK,
-            REMOVE_DIRECTORY,
-            RENAME,
-            LINK,
-            RELEASE,
-            RESERVE_INODES,
-            SET_XATTR -> {}
-        default -> changedAnything(index);
+      ContentChange change = ContentChange.of(operation);
+      if (change.equals(ContentChange.ANY)) {
+        changedAnything(index);
+      } else if (!change.equals(ContentChange.NONE)) {
+        changed(change.inode(), index);
       }
     }
   }
@@ -73,6 +58,11 @@ final class LogPositions {
   synchronized void changedByOthers(List<Long> inodes, long index) {
     renewed(index);
     inodes.forEach(inode -> changed(inode, index));
+  }
+
+  /** For checking the session and its permissions. */
+  synchronized long accessIndex() {
+    return floorIndex;
   }
 
   /** For reading names and attributes. */

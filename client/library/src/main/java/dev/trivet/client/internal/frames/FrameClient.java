@@ -42,12 +42,19 @@ public final class FrameClient implements AutoCloseable {
   private final Map<String, Long> unsupportedUntilNanos = new ConcurrentHashMap<>();
   private final Map<String, Semaphore> backlogs = new ConcurrentHashMap<>();
   private final Set<FrameConnection> open = ConcurrentHashMap.newKeySet();
+  private final NearestCalls nearest;
   private volatile boolean isClosed;
 
   public FrameClient(NearestNode routing, @Nullable SslContext tls, Tokens tokens) {
     this.routing = routing;
     this.tls = tls;
     this.tokens = tokens;
+    this.nearest = new NearestCalls(this, routing);
+  }
+
+  /** For requests that any node can serve. */
+  public NearestCalls nearest() {
+    return nearest;
   }
 
   /** The instance behind {@code TrivetClient.channel()}; null for any other channel. */

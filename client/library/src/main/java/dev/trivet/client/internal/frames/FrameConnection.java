@@ -196,6 +196,29 @@ public final class FrameConnection implements AutoCloseable {
   }
 
   /**
+   * Like {@link #call}, but returns the length of a response that it puts at a buffer's position.
+   */
+  int callInto(int type, Duration timeout, ByteBuffer request, ByteBuffer target) {
+    send(type, request);
+    ByteBuffer response =
+        receive(System.nanoTime() + timeout.toNanos(), bytes -> requireRoom(target, bytes));
+    int length = response.remaining();
+    // The reader has put a larger one into the target itself.
+    if (Frames.HEADER_BYTES + length <= INPUT_BYTES) {
+      requireRoom(target, length).put(target.position(), response, 0, length);
+    }
+    return length;
+  }
+
+  private static ByteBuffer requireRoom(ByteBuffer target, int bytes) {
+    if (bytes > target.remaining()) {
+      throw ErrorCode.INTERNAL.exception(
+          "requested " + target.remaining() + " bytes and got " + bytes);
+    }
+    return target;
+  }
+
+  /**
    * Waits for the next response.
    *
    * @param buffers supplies the memory for a large response, given its size

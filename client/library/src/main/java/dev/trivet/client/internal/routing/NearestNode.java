@@ -103,6 +103,13 @@ public final class NearestNode implements ClientInterceptor {
         .toList();
   }
 
+  /** The nearest endpoint, or else the leader's; empty if neither is known. */
+  public String preferred() {
+    maybeProbe();
+    String endpoint = nearest;
+    return endpoint.isEmpty() ? hint.address() : endpoint;
+  }
+
   /** Whether a call with these options was routed past the leader. */
   public static boolean hasRouted(CallOptions options) {
     return !options.getOption(PREFERRED).isEmpty();
