@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.MutateRequest;
@@ -14,6 +15,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
@@ -44,6 +46,11 @@ final class FaultyChannel extends Channel {
 
   FaultyChannel(Channel real) {
     this.real = real;
+  }
+
+  /** This channel with the client's framed connections, which get no faults. */
+  Channel withFrames() {
+    return Objects.requireNonNull(FrameClient.of(real)).attachTo(this);
   }
 
   /** The names of the methods that were called. */

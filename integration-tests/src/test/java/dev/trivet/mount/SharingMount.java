@@ -47,7 +47,7 @@ final class SharingMount implements AutoCloseable {
     this.node = node;
     this.channel = channel;
     LongSupplier clock = () -> System.nanoTime() + skippedNanos.get();
-    session = VolumeSession.openOrJoin(channel, volume, "test", TIME_TO_LIVE, clock);
+    session = VolumeSession.openOrJoin(channel.withFrames(), volume, "test", TIME_TO_LIVE, clock);
     shared = SharingSession.join(session, TestMount.settings(cacheBytes, TestMount.NEVER));
   }
 
