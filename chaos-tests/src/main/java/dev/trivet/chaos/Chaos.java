@@ -2,6 +2,7 @@ package dev.trivet.chaos;
 
 import dev.trivet.chaos.control.Descendants;
 import dev.trivet.chaos.control.ProgramFailures;
+import dev.trivet.chaos.environment.Capability;
 import dev.trivet.chaos.environment.Environment;
 import dev.trivet.chaos.fault.FaultKind;
 import dev.trivet.chaos.fault.Faults;
@@ -41,6 +42,7 @@ import picocli.CommandLine.Option;
 public final class Chaos implements Callable<Integer> {
   private static final int BROKEN = 7;
   private static final long USUAL_SECONDS = 60;
+  private static final int SHORT_SESSION_SECONDS = 8;
   private static final String ALL = "all";
   private static final String RANDOM = "random";
 
@@ -105,6 +107,20 @@ public final class Chaos implements Callable<Integer> {
       names = {"--no-log-check", "--unjudged-logs"},
       description = "Do not fail on unexpected warnings and errors in the nodes' logs.")
   private boolean areLogsUnjudged;
+
+  @Option(
+      names = "--require-journal",
+      description =
+          "Fail unless the databases' mounts use the journal, and it is replayed after they crash.")
+  private boolean isJournalRequired;
+
+  @Option(
+      names = "--short-sessions",
+      description =
+          "Give the databases' mounts a session TTL of "
+              + SHORT_SESSION_SECONDS
+              + " s, so that they recover sooner.")
+  private boolean areSessionsShort;
 
   @Option(names = "--list", description = "List the faults and exit.")
   private boolean isList;
@@ -177,6 +193,10 @@ public final class Chaos implements Callable<Integer> {
         list(possible, leftOut);
         return 0;
       }
+      if (isJournalRequired && environment.lacking().containsKey(Capability.PROCESSES)) {
+        throw new IllegalArgumentException(
+            "--require-journal needs the environment hosts or loopback");
+      }
       leftOut.forEach(left -> System.err.println("not covered: " + left));
       ChaosReport result = run(environment, possible, leftOut);
       Run whole = WholeRun.of(result, commandLine());
@@ -208,6 +228,9 @@ public final class Chaos implements Callable<Integer> {
             environment,
             seed,
             reads(),
+            areSessionsShort
+                ? List.of("-Dtrivet.session-seconds=" + SHORT_SESSION_SECONDS)
+                : List.of(),
             environmentOptions.folder());
     try {
       return new ChaosRun(
@@ -218,7 +241,8 @@ public final class Chaos implements Callable<Integer> {
                   Duration.ofSeconds(length()),
                   least,
                   Duration.ofSeconds(recoverySeconds),
-                  !areLogsUnjudged))
+                  !areLogsUnjudged,
+                  isJournalRequired))
           .run(seed, leftOut);
     } finally {
       for (HistoryWorkload workload : chosen.reversed()) {

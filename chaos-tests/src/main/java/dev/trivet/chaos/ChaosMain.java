@@ -51,7 +51,7 @@ public final class ChaosMain {
               "rounds",
               "Rounds",
               "KIND ROUNDS SEED DIR",
-              "repeat faults under writes; KIND is kill, power or databases"),
+              "repeat faults under writes; KIND is kill, power, databases or journal"),
           new Subcommand(
               "lost-disks disks",
               "scenario.LostDisks",

@@ -10,6 +10,7 @@ import dev.trivet.chaos.environment.Capability;
 import dev.trivet.chaos.environment.Environment;
 import dev.trivet.chaos.environment.Node;
 import dev.trivet.chaos.environment.NodeStatus;
+import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.chaos.fault.Evidence;
 import dev.trivet.chaos.fault.FaultKind;
 import dev.trivet.chaos.fault.Inflicted;
@@ -33,6 +34,7 @@ final class ChaosRun {
   private final Schedule schedule;
   private final Limits limits;
   private final Recovery recovery;
+  private final JournalMonitor journal;
   private final RaftTerms terms = new RaftTerms();
   private final List<ChaosReport.Step> steps = new ArrayList<>();
 
@@ -44,8 +46,14 @@ final class ChaosRun {
    * @param recovery after a fault all nodes serve within this time
    * @param areLogsJudged whether a node's warning or error that is not known to be harmless is a
    *     finding
+   * @param isJournalRequired whether the run fails unless the journal was used and replayed
    */
-  record Limits(Duration faults, int leastFaults, Duration recovery, boolean areLogsJudged) {}
+  record Limits(
+      Duration faults,
+      int leastFaults,
+      Duration recovery,
+      boolean areLogsJudged,
+      boolean isJournalRequired) {}
 
   ChaosRun(
       Environment environment, List<HistoryWorkload> workloads, Schedule schedule, Limits limits) {
@@ -54,6 +62,7 @@ final class ChaosRun {
     this.schedule = schedule;
     this.limits = limits;
     this.recovery = new Recovery(environment);
+    this.journal = new JournalMonitor(environment);
   }
 
   ChaosReport run(long seed, List<ChaosReport.LeftOut> leftOut)
@@ -95,15 +104,29 @@ final class ChaosRun {
     boolean isServing = true;
     while (isServing && (System.nanoTime() < end || inflicted(steps) < limits.leastFaults())) {
       Schedule.Step next = schedule.next();
-      for (HistoryWorkload workload : workloads) {
-        workload.awaitProgress();
-      }
+      awaitProgress();
       Thread.sleep(next.quiet());
       ChaosReport.Step step = inflict(next);
       steps.add(step);
       System.err.println(step);
       isServing = step.recoveryMillis() < limits.recovery().toMillis();
     }
+    if (isServing && limits.isJournalRequired()) {
+      awaitProgress();
+    }
+  }
+
+  private void awaitProgress() throws InterruptedException {
+    for (HistoryWorkload workload : workloads) {
+      workload.awaitProgress();
+    }
+    if (limits.isJournalRequired()) {
+      journal.observe(steps.isEmpty() ? List.of() : steps.getLast().faults(), mounts());
+    }
+  }
+
+  private List<ProcessHandle> mounts() {
+    return workloads.stream().flatMap(each -> each.restartableMounts().stream()).toList();
   }
 
   private void observeTerms() {
@@ -115,9 +138,9 @@ final class ChaosRun {
   }
 
   private ChaosReport.Step inflict(Schedule.Step step) throws InterruptedException {
-    List<ProcessHandle> mounts =
-        workloads.stream().flatMap(each -> each.restartableMounts().stream()).toList();
-    Scene scene = new Scene(environment, step.seed(), mounts);
+    List<VolumeOwner> owners =
+        workloads.stream().flatMap(each -> each.volumeOwners().stream()).toList();
+    Scene scene = new Scene(environment, step.seed(), mounts(), owners);
     List<Inflicted> inflicted = new ArrayList<>();
     List<Evidence> seen = new ArrayList<>();
     String failure = "";
@@ -176,6 +199,9 @@ final class ChaosRun {
     List<Judgement> judgements = new ArrayList<>();
     for (HistoryWorkload workload : workloads) {
       judgements.addAll(judged(workload));
+    }
+    if (limits.isJournalRequired()) {
+      judgements.add(journal.judge());
     }
     judgements.add(terms.judge());
     judgements.add(new ReplicaHashes(environment).judge());

@@ -51,11 +51,17 @@ final class Workloads {
   /**
    * @param names or "all": each that the nodes have the API for, except those that need a mount,
    *     and "s3-registers", which needs an S3 port
+   * @param mountFlags JVM flags for the mounts of the databases
    * @param folder the directory for the workloads' local files
    * @throws IllegalArgumentException with the names that there are
    */
   static List<HistoryWorkload> named(
-      List<String> names, Environment environment, long seed, Registers.Reads reads, Path folder) {
+      List<String> names,
+      Environment environment,
+      long seed,
+      Registers.Reads reads,
+      List<String> mountFlags,
+      Path folder) {
     List<String> endpoints = environment.endpoints();
     Map<String, Supplier<HistoryWorkload>> known = new LinkedHashMap<>();
     known.put("registers", () -> Registers.ofKeys(endpoints, seed, reads));
@@ -87,8 +93,9 @@ final class Workloads {
           () ->
               new LedgerWorkload(
                   FILES, () -> new FileWorkload(endpoints, Clusters.java(), folder)));
-      known.put("postgres", () -> database("postgres", Postgres::new, endpoints, folder));
-      known.put("mariadb", () -> database("mariadb", MariaDb::new, endpoints, folder));
+      known.put(
+          "postgres", () -> database("postgres", Postgres::new, endpoints, mountFlags, folder));
+      known.put("mariadb", () -> database("mariadb", MariaDb::new, endpoints, mountFlags, folder));
       known.put(
           SHARED_FILES,
           () ->
@@ -114,8 +121,11 @@ final class Workloads {
       String name,
       Function<Database.Directories, Database> system,
       List<String> endpoints,
+      List<String> mountFlags,
       Path folder) {
+    List<String> java = new ArrayList<>(Clusters.java());
+    java.addAll(mountFlags);
     return new LedgerWorkload(
-        name, () -> new DatabaseWorkload(name, system, endpoints, Clusters.java(), folder));
+        name, () -> new DatabaseWorkload(name, system, endpoints, java, folder));
   }
 }

@@ -17,7 +17,11 @@ public final class Faults {
    * that is alone sends too few for any to wait.
    */
   private static final Set<String> SILENCING =
-      Set.of("kill-all", "kill-majority", "power-all", "pause-all");
+      Set.of("kill-all", "kill-majority", "power-all", "power-all-mount", "pause-all");
+
+  /** These wait for the cluster to serve while they are in force. */
+  private static final Set<String> NEEDING_QUORUM =
+      Set.of("power-node-mount", "volume-snapshot", "volume-backup");
 
   private Faults() {}
 
@@ -30,6 +34,7 @@ public final class Faults {
             DiskFaults.kinds(),
             DamageFaults.kinds(),
             MemberFaults.kinds(),
+            VolumeCopies.kinds(),
             ResourceFaults.kinds())
         .flatMap(List::stream)
         .toList();
@@ -82,6 +87,7 @@ public final class Faults {
 
   private static boolean isBeside(FaultKind kind) {
     return kind.hold().compareTo(LONGEST_BESIDE) < 0
+        && !NEEDING_QUORUM.contains(kind.name())
         && !SILENCING.contains(kind.name())
         && !kind.needs().contains(Capability.PARTITIONS)
         && !isAmong(NetworkFaults.kinds(), kind)

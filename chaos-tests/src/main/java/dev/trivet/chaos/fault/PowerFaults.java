@@ -4,6 +4,7 @@ import dev.trivet.chaos.environment.Capability;
 import dev.trivet.chaos.environment.Each;
 import dev.trivet.chaos.environment.LocalNode;
 import dev.trivet.chaos.environment.Node;
+import dev.trivet.chaos.environment.VolumeOwner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,8 @@ final class PowerFaults {
         cut("power-leader", scene -> List.of(scene.leader())),
         cut("power-follower", scene -> List.of(scene.follower())),
         cut("power-all", Scene::nodes),
+        cutWithMounts("power-all-mount", Scene::nodes),
+        cutWithMounts("power-node-mount", scene -> List.of(scene.any())),
         FaultKind.of(
             "disk-gone",
             "a running node's disk answers EIO to everything",
@@ -53,19 +56,53 @@ final class PowerFaults {
         NEEDS,
         scene -> {
           List<LocalNode> chosen = victims.apply(scene).stream().map(Node::local).toList();
-          // Paused first. Otherwise a node could acknowledge a write between its disk's failure and
-          // its own.
-          for (LocalNode victim : chosen) {
-            scene.willUndo(victim::resume);
-            victim.pause();
-          }
-          for (LocalNode victim : chosen) {
-            scene.willUndo(() -> back(victim));
-            victim.disk().cut();
-            victim.kill();
-          }
+          cutPower(scene, chosen, List.of());
           return Inflicted.on(chosen, () -> gone(chosen), () -> Each.of(chosen, PowerFaults::back));
         });
+  }
+
+  private static FaultKind cutWithMounts(String name, Function<Scene, List<Node>> victims) {
+    return FaultKind.of(
+            name,
+            "the power fails, also for the mounts under the database workloads",
+            NEEDS,
+            scene -> {
+              List<ProcessHandle> mounts = scene.mounts();
+              List<LocalNode> chosen = victims.apply(scene).stream().map(Node::local).toList();
+              cutPower(scene, chosen, mounts);
+              return Inflicted.on(
+                  chosen,
+                  () -> {
+                    if (chosen.size() < scene.nodes().size()) {
+                      // The surviving nodes must recover the volumes without the victim.
+                      for (VolumeOwner owner : scene.volumeOwners()) {
+                        owner.awaitProgress();
+                      }
+                    }
+                    return Evidence.ofAll(List.of(gone(chosen), ProcessFaults.mountsGone(mounts)));
+                  },
+                  () -> Each.of(chosen, PowerFaults::back));
+            })
+        .lasting(Duration.ZERO)
+        .ofTrivet()
+        .onlyWhenNamed();
+  }
+
+  /** A mount has its unsynced data only in memory, so killing it is the same as a power cut. */
+  private static void cutPower(Scene scene, List<LocalNode> victims, List<ProcessHandle> mounts)
+      throws IOException, InterruptedException {
+    // Paused first. Otherwise a node could acknowledge a write between its disk's failure and its
+    // own.
+    for (LocalNode victim : victims) {
+      scene.willUndo(victim::resume);
+      victim.pause();
+    }
+    mounts.forEach(ProcessHandle::destroyForcibly);
+    for (LocalNode victim : victims) {
+      scene.willUndo(() -> back(victim));
+      victim.disk().cut();
+      victim.kill();
+    }
   }
 
   private static Evidence gone(List<LocalNode> victims) {

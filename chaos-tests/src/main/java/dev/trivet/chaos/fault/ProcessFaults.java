@@ -20,6 +20,7 @@ final class ProcessFaults {
   private static final Duration BEYOND = Duration.ofSeconds(66);
 
   private static final Duration READY = Duration.ofMinutes(1);
+  private static final Duration MOUNT_EXIT = Duration.ofSeconds(4);
   private static final int CRASHES = 4;
   private static final long CRASH_MILLIS = 1_500;
 
@@ -71,18 +72,16 @@ final class ProcessFaults {
   }
 
   private static Inflicted killMounts(Scene scene) {
-    List<ProcessHandle> mounts = scene.mounts().stream().filter(ProcessHandle::isAlive).toList();
-    if (mounts.isEmpty()) {
-      throw new IllegalStateException("kill-mount needs the workload postgres or mariadb");
-    }
+    List<ProcessHandle> mounts = scene.mounts();
     mounts.forEach(ProcessHandle::destroyForcibly);
-    return Inflicted.on(
-        List.of(),
-        () -> {
-          long gone = mounts.stream().filter(mount -> !mount.isAlive()).count();
-          return new Evidence(gone == mounts.size(), gone + " mount processes gone");
-        },
-        () -> {});
+    return Inflicted.on(List.of(), () -> mountsGone(mounts), () -> {});
+  }
+
+  /** Waits for killed mounts to exit. */
+  static Evidence mountsGone(List<ProcessHandle> mounts) throws InterruptedException {
+    var _ = Waiting.comes(MOUNT_EXIT, () -> mounts.stream().noneMatch(ProcessHandle::isAlive));
+    long gone = mounts.stream().filter(mount -> !mount.isAlive()).count();
+    return new Evidence(gone == mounts.size(), gone + " mount processes gone");
   }
 
   private static FaultKind kill(String name, Function<Scene, List<Node>> victims) {

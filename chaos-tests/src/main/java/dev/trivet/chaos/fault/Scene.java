@@ -5,6 +5,7 @@ import dev.trivet.chaos.environment.LocalNode;
 import dev.trivet.chaos.environment.Network;
 import dev.trivet.chaos.environment.Node;
 import dev.trivet.chaos.environment.NodeStatus;
+import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.StatusResponse;
 import java.io.IOException;
@@ -24,6 +25,7 @@ public final class Scene {
   private final Environment environment;
   private final Random random;
   private final List<ProcessHandle> mounts;
+  private final List<VolumeOwner> volumeOwners;
 
   /** The undo actions for the steps of the last fault, the latest first. */
   private final Deque<Inflicted.Undo> undos = new ArrayDeque<>();
@@ -36,6 +38,18 @@ public final class Scene {
    * @param mounts the workloads' mount processes that may be killed
    */
   public Scene(Environment environment, long seed, List<ProcessHandle> mounts) {
+    this(environment, seed, mounts, List.of());
+  }
+
+  /**
+   * @param volumeOwners the workloads whose volumes may be copied
+   */
+  public Scene(
+      Environment environment,
+      long seed,
+      List<ProcessHandle> mounts,
+      List<VolumeOwner> volumeOwners) {
+    this.volumeOwners = List.copyOf(volumeOwners);
     this.mounts = List.copyOf(mounts);
     this.environment = environment;
     this.random = new Random(seed);
@@ -79,8 +93,21 @@ public final class Scene {
     return environment;
   }
 
+  /**
+   * The running mounts that may be killed.
+   *
+   * @throws IllegalStateException if there is none
+   */
   List<ProcessHandle> mounts() {
-    return mounts;
+    List<ProcessHandle> running = mounts.stream().filter(ProcessHandle::isAlive).toList();
+    if (running.isEmpty()) {
+      throw new IllegalStateException("this fault needs the workload postgres or mariadb");
+    }
+    return running;
+  }
+
+  List<VolumeOwner> volumeOwners() {
+    return volumeOwners;
   }
 
   Network network() {

@@ -12,6 +12,9 @@ public interface Database {
   /** Creates the data directory, durably. */
   void initialize() throws IOException;
 
+  /** Instead of {@link #initialize}: prepares a copy of a running server's data directory. */
+  default void adoptCopy() throws IOException {}
+
   /** The command of the server. It stays in the foreground and ends cleanly on SIGTERM. */
   List<String> server();
 

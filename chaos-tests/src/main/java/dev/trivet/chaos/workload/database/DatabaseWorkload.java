@@ -2,6 +2,7 @@ package dev.trivet.chaos.workload.database;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.workload.ledger.Ledger;
 import dev.trivet.chaos.workload.ledger.Workload;
@@ -28,12 +29,21 @@ import java.util.stream.Stream;
  * client's counter.
  *
  * <p>The check first kills the database and its mount. After recovery, every acknowledged row must
- * be there, the counters must add up to the rows, and the database's own checks must pass.
+ * be there, the counters must add up to the rows, and the database's own checks must pass. The same
+ * holds for a copy of the volume, with the rows that were acknowledged before it began.
  */
-public final class DatabaseWorkload implements Workload {
+public final class DatabaseWorkload implements Workload, VolumeOwner {
   private static final int CLIENTS = 3;
   private static final int MAX_BODY_BYTES = 3000;
   private static final Duration PAUSE = Duration.ofMillis(20);
+
+  /**
+   * After this many rows of a client, most are short, so that a long run's database stays small.
+   */
+  private static final int LONG_ROWS = 1000;
+
+  private static final int ONE_LONG_ROW_IN = 16;
+  private static final int MAX_SHORT_BODY_BYTES = 50;
 
   /** Each fault waits for this many new commits, so that it hits a working database. */
   private static final int COMMITS_BEFORE_FAULT = 100;
@@ -41,6 +51,9 @@ public final class DatabaseWorkload implements Workload {
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(3);
 
   private final String name;
+  private final Function<Database.Directories, Database> system;
+  private final List<String> endpoints;
+  private final Path logs;
   private final Path scratch;
   private final Database database;
   private final WorkloadMount mount;
@@ -62,6 +75,9 @@ public final class DatabaseWorkload implements Workload {
       Path logs)
       throws IOException, InterruptedException {
     this.name = name;
+    this.system = system;
+    this.endpoints = List.copyOf(endpoints);
+    this.logs = logs;
     // The run's directory may be closed to the database's user, or too deep for a socket.
     this.scratch = Files.createTempDirectory("trivet-" + name);
     Files.setPosixFilePermissions(scratch, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -135,7 +151,9 @@ public final class DatabaseWorkload implements Workload {
 
   private static String body(String row) {
     Random random = new Random(row.hashCode());
-    byte[] bytes = new byte[1 + random.nextInt(MAX_BODY_BYTES)];
+    int sequence = Integer.parseInt(row.substring(row.indexOf('-') + 1));
+    boolean isLong = sequence < LONG_ROWS || sequence % ONE_LONG_ROW_IN == 0;
+    byte[] bytes = new byte[1 + random.nextInt(isLong ? MAX_BODY_BYTES : MAX_SHORT_BODY_BYTES)];
     random.nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
   }
@@ -158,6 +176,57 @@ public final class DatabaseWorkload implements Workload {
   }
 
   @Override
+  public List<VolumeOwner> volumeOwners() {
+    return List.of(this);
+  }
+
+  @Override
+  public String volume() {
+    return mount.volume();
+  }
+
+  @Override
+  public CopyCheck expectCopy() {
+    Map<String, String> acknowledged = ledger.acknowledged();
+    return copy -> {
+      List<String> findings = checkCopy(copy, acknowledged);
+      findings.forEach(finding -> failures.add("in the copy " + copy + ": " + finding));
+      return "%s checked for %d commits: %d findings"
+          .formatted(name, acknowledged.size(), findings.size());
+    };
+  }
+
+  private List<String> checkCopy(String copy, Map<String, String> acknowledged)
+      throws IOException, InterruptedException {
+    Path directory = scratch.resolve("copy");
+    Database copied =
+        system.apply(
+            new Database.Directories(directory.resolve("data"), scratch.resolve("copy-sockets")));
+    WorkloadMount copyMount =
+        WorkloadMount.of(copy, endpoints, directory, logs.resolve(copy + "-mount.log"));
+    try (DatabaseServer copyServer =
+        new DatabaseServer(copied, copyMount, logs.resolve(copy + ".log"))) {
+      copied.adoptCopy();
+      List<String> findings =
+          recoverAndCheck(copied, copyServer, stored -> differencesOfCopy(acknowledged, stored));
+      int code = copyMount.unmount();
+      if (code != 0) {
+        findings.add("its mount exited with code " + code);
+      }
+      return findings;
+    }
+  }
+
+  /** A copy may also hold rows that were committed while it was made. */
+  static List<String> differencesOfCopy(
+      Map<String, String> acknowledged, Map<String, String> stored) {
+    Ledger expected = new Ledger();
+    acknowledged.forEach(expected::acknowledge);
+    stored.keySet().forEach(expected::leaveOpen);
+    return expected.differences(stored);
+  }
+
+  @Override
   public void stop() throws InterruptedException {
     awaitProgress();
     // The clients go on until the kill, so that it interrupts transactions too.
@@ -176,10 +245,22 @@ public final class DatabaseWorkload implements Workload {
   @Override
   public List<String> check() {
     List<String> findings = new ArrayList<>(failures);
+    findings.addAll(recoverAndCheck(database, server, ledger::differences));
+    return findings;
+  }
+
+  /**
+   * @param differences what is wrong with the stored rows, given as digests by name
+   */
+  private static List<String> recoverAndCheck(
+      Database database,
+      DatabaseServer server,
+      Function<Map<String, String>, List<String>> differences) {
+    List<String> findings = new ArrayList<>();
     try {
       server.restart();
       try (SqlSession session = server.connect()) {
-        findings.addAll(checkRows(session));
+        findings.addAll(checkRows(session, differences));
       }
       findings.addAll(database.checkOnline());
       server.shutDown();
@@ -193,13 +274,15 @@ public final class DatabaseWorkload implements Workload {
     return findings;
   }
 
-  private List<String> checkRows(SqlSession session) throws IOException {
+  private static List<String> checkRows(
+      SqlSession session, Function<Map<String, String>, List<String>> differences)
+      throws IOException {
     Map<String, String> stored = new HashMap<>();
     for (String row : session.execute("select concat(name, ' ', body) from commits;")) {
       int space = row.indexOf(' ');
       stored.put(row.substring(0, space), digest(row.substring(space + 1)));
     }
-    List<String> findings = new ArrayList<>(ledger.differences(stored));
+    List<String> findings = new ArrayList<>(differences.apply(stored));
     String counted = session.execute("select sum(commits) from counters;").getFirst();
     if (!counted.equals(Integer.toString(stored.size()))) {
       findings.add(

@@ -33,6 +33,11 @@ public final class MariaDb implements Database {
   }
 
   @Override
+  public void adoptCopy() throws IOException {
+    Programs.run("install", "-d", "-m", "700", sockets.toString());
+  }
+
+  @Override
   public List<String> server() {
     return serverCommand("mariadbd", "--skip-networking");
   }

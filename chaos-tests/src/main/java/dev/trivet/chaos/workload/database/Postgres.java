@@ -34,6 +34,20 @@ public final class Postgres implements Database {
   }
 
   @Override
+  public void adoptCopy() throws IOException {
+    Programs.run("install", "-d", "-o", "postgres", "-m", "700", sockets);
+    // It names the original's server, which still runs.
+    Programs.run("rm", "-f", data + "/postmaster.pid");
+  }
+
+  /** The command of pgbench for this server. */
+  public List<String> pgbench(String... options) {
+    List<String> command = command("pgbench", options);
+    command.addAll(List.of("-h", sockets, "postgres"));
+    return command;
+  }
+
+  @Override
   public List<String> server() {
     return command(
         "postgres",

@@ -30,7 +30,8 @@ public final class Ledger {
     unknown.add(name);
   }
 
-  synchronized Map<String, String> acknowledged() {
+  /** A copy of the acknowledged writes: content by name. */
+  public synchronized Map<String, String> acknowledged() {
     return new TreeMap<>(acknowledged);
   }
 

@@ -4,6 +4,7 @@ import dev.trivet.chaos.check.Finding;
 import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.check.Outcome;
 import dev.trivet.chaos.check.Vacuity;
+import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.chaos.workload.HistoryWorkload;
 import java.io.IOException;
 import java.util.List;
@@ -55,6 +56,11 @@ public final class LedgerWorkload implements HistoryWorkload {
   @Override
   public List<ProcessHandle> restartableMounts() {
     return workload.get().restartableMounts();
+  }
+
+  @Override
+  public List<VolumeOwner> volumeOwners() {
+    return workload.get().volumeOwners();
   }
 
   @Override

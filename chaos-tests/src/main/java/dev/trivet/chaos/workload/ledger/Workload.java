@@ -1,5 +1,6 @@
 package dev.trivet.chaos.workload.ledger;
 
+import dev.trivet.chaos.environment.VolumeOwner;
 import java.io.IOException;
 import java.util.List;
 
@@ -33,6 +34,11 @@ public interface Workload extends AutoCloseable {
 
   /** The mount processes that a fault may kill, because the workload restarts them. */
   default List<ProcessHandle> restartableMounts() {
+    return List.of();
+  }
+
+  /** The volumes that a fault may copy, because the workload can check a copy. */
+  default List<VolumeOwner> volumeOwners() {
     return List.of();
   }
 

@@ -90,8 +90,17 @@ public final class WorkloadMount implements AutoCloseable {
     }
   }
 
+  public String volume() {
+    return volume;
+  }
+
   public ProcessHandle process() {
     return mount.handle();
+  }
+
+  /** Unmounts cleanly, which releases the volume; returns the exit code. */
+  public int unmount() throws InterruptedException {
+    return mount.stop();
   }
 
   /** Unmounts cleanly and mounts again; returns the exit code of the former process. */
