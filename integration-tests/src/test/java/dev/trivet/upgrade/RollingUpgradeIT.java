@@ -3,15 +3,22 @@ package dev.trivet.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.chaos.environment.JournalCounters;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.MountProcess;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.Status;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes move from a release to this version, back, and forward again, under load. */
@@ -27,7 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class RollingUpgradeIT {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
-  @TempDir private Path directory;
+  /** The store format is 3 at feature level 0, and one more for each level. */
+  private static final int NEWEST_FORMAT = 3 + FeatureLevel.HIGHEST;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private Path directory;
 
   @Test
   void anUpgradeFromLevelZeroLosesNothingAndStopsNoNode() throws Exception {
@@ -110,6 +122,70 @@ final class RollingUpgradeIT {
     }
   }
 
+  @Test
+  void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade() throws Exception {
+    assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
+    var _ = ForeignProgram.PSQL.require();
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Version released = Version.released(Release.V0_2, directory);
+    Version current = Version.current();
+    try (Nodes nodes = newNodes();
+        TrivetClient client =
+            TrivetClient.builder(nodes.endpoints()).deadline(Nodes.LIMIT).connect();
+        PgbenchDatabase onOldMount = new PgbenchDatabase("old", nodes.endpoints(), directory);
+        PgbenchDatabase onNewMount = new PgbenchDatabase("new", nodes.endpoints(), directory)) {
+      startAll(nodes, released);
+      await()
+          .atMost(Nodes.LIMIT)
+          .until(
+              () -> client.cluster().status().getFeatureLevel() == FeatureLevel.EXTENDED_STORAGE);
+      var _ = client.volumes().create("old", 0, false);
+      onOldMount.create(released);
+      var _ = client.volumes().clone("old", "new");
+      onNewMount.recover(current);
+      onOldMount.startPgbench();
+      onNewMount.startPgbench();
+      awaitProgress(onOldMount, onNewMount);
+
+      for (String name : NAMES) {
+        nodes.restart(name, current);
+        awaitProgress(onOldMount, onNewMount);
+        makeLeader(client, name);
+        awaitProgress(onOldMount, onNewMount);
+      }
+      for (String endpoint : nodes.endpoints()) {
+        assertThat(JournalCounters.at(endpoint).appends()).as("appends before finalizing").isZero();
+      }
+
+      assertThat(client.settings().finalizeUpgrade().getFeatureLevel())
+          .isEqualTo(FeatureLevel.HIGHEST);
+      for (String endpoint : nodes.endpoints()) {
+        await("the new mount uses the journal at " + endpoint)
+            .pollInterval(Duration.ofMillis(500))
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> JournalCounters.at(endpoint).appends() >= 100);
+      }
+      awaitProgress(onOldMount, onNewMount);
+
+      long oldCommits = onOldMount.finishPgbench();
+      onOldMount.crash();
+      long newCommits = onNewMount.finishPgbench();
+      onNewMount.crash();
+      // Swapped, so that the release's mount must see what was left in a journal.
+      onNewMount.recover(released);
+      onOldMount.recover(current);
+      onNewMount.assertHolds(newCommits);
+      onOldMount.assertHolds(oldCommits);
+      nodes.assertAllRunning();
+    }
+  }
+
+  private static void awaitProgress(PgbenchDatabase... databases) throws IOException {
+    for (PgbenchDatabase database : databases) {
+      database.awaitProgress();
+    }
+  }
+
   private Nodes newNodes() {
     Map<String, NodeProcess.Addresses> addresses = new TreeMap<>();
     NAMES.forEach(name -> addresses.put(name, NodeProcess.Addresses.free()));
@@ -130,7 +206,8 @@ final class RollingUpgradeIT {
     nodes.start("n3", released);
     await().atMost(Nodes.LIMIT).until(() -> !nodes.get("n3").isRunning());
     assertThat(nodes.get("n3").awaitEnd()).isEqualTo(ErrorCode.DATA_TOO_NEW.exitCode());
-    assertThat(nodes.log("n3")).contains("has format 6, this version reads " + readable);
+    assertThat(nodes.log("n3"))
+        .contains("has format " + NEWEST_FORMAT + ", this version reads " + readable);
     nodes.start("n3", Version.current());
     nodes.awaitReady();
   }

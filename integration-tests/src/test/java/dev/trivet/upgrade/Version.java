@@ -1,9 +1,14 @@
 package dev.trivet.upgrade;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +34,7 @@ record Version(List<String> java) {
   /**
    * A released version, built in {@code directory} from the Git history unless the system property
    * {@code trivet.release.libraries.COMMIT} names the {@code lib} directory of an existing build.
+   * Its libraries are kept in {@code target/releases} for later tests.
    */
   static Version released(Release release, Path directory)
       throws IOException, InterruptedException {
@@ -48,7 +54,30 @@ record Version(List<String> java) {
   static Path releasedLibraries(Release release, Path directory)
       throws IOException, InterruptedException {
     String prebuilt = System.getProperty("trivet.release.libraries." + release.commit, "");
-    return prebuilt.isEmpty() ? build(release, directory) : Path.of(prebuilt);
+    if (!prebuilt.isEmpty()) {
+      return Path.of(prebuilt);
+    }
+    Path releases = Files.createDirectories(Path.of("target", "releases").toAbsolutePath());
+    Path libraries = releases.resolve(release.commit);
+    // Another test JVM may need the same release.
+    try (FileChannel lock =
+            FileChannel.open(releases.resolve(release.commit + ".lock"), CREATE, WRITE);
+        FileLock _ = lock.lock()) {
+      if (!Files.isDirectory(libraries)) {
+        Path built = build(release, directory);
+        Path partial = Files.createTempDirectory(releases, "partial");
+        run(built, directory.resolve("copy.log"), "cp", "-R", ".", partial.toString());
+        Files.move(partial, libraries);
+      }
+    }
+    return libraries;
+  }
+
+  /** The command line, up to the subcommand. */
+  List<String> command() {
+    List<String> command = new ArrayList<>(java);
+    command.add(LocalCluster.MAIN);
+    return command;
   }
 
   /**
@@ -62,8 +91,8 @@ record Version(List<String> java) {
     members.forEach(
         (name, at) ->
             initial.add("%s=%s/%s/%s".formatted(name, at.raft(), at.peer(), at.client())));
-    List<String> command = new ArrayList<>(java);
-    command.addAll(List.of(LocalCluster.MAIN, "serve", "--name", node.name()));
+    List<String> command = command();
+    command.addAll(List.of("serve", "--name", node.name()));
     command.addAll(List.of("--data", node.folder().toString(), "--client", own.client()));
     command.addAll(List.of("--raft", own.raft(), "--peer", own.peer()));
     command.addAll(List.of("--initial", String.join(",", initial)));
@@ -72,8 +101,7 @@ record Version(List<String> java) {
 
   /** Runs a command of this version, which must succeed. */
   void run(Path directory, List<String> arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(java);
-    command.add(LocalCluster.MAIN);
+    List<String> command = command();
     command.addAll(arguments);
     run(directory, directory.resolve("command.log"), command.toArray(String[]::new));
   }
@@ -87,7 +115,8 @@ record Version(List<String> java) {
     // Tests run in the module's directory; from there Git would archive only that module.
     run(Path.of(".."), log, git, "archive", "--output", archive, release.commit);
     run(sources, log, "tar", "-xf", archive);
-    run(sources, log, "mvn", "-B", "-q", "-pl", "deploy", "-am", "package", "-DskipTests");
+    String withoutChecks = release == Release.V0_1 ? "-DskipTests" : "-Punchecked";
+    run(sources, log, "mvn", "-B", "-q", "-pl", "deploy", "-am", "package", withoutChecks);
     return sources.resolve("deploy/target/trivet/lib");
   }
 
