@@ -68,6 +68,10 @@ final class VolumeCopies {
     try (TrivetClient client = connect(scene)) {
       // The second backup starts faster, and is incremental.
       var _ = runBackupCommand(scene, repository, "create");
+      // A backup closes the journals, and further commits open them again.
+      for (VolumeOwner owner : scene.volumeOwners()) {
+        owner.awaitProgress();
+      }
       List<Source> sources = expectCopies(scene);
       String id = runBackupCommand(scene, repository, "create", "-o", "value");
       for (Source source : sources) {
