@@ -10,6 +10,9 @@ public interface VolumeOwner {
   /** Waits for new acknowledged writes. A timeout becomes a finding of the workload. */
   void awaitProgress() throws InterruptedException;
 
+  /** Writes slowly until the next {@link #awaitProgress}, to leave CPU time for other work. */
+  void slowDown();
+
   /** Records what has been acknowledged so far. A copy that begins later must hold all of it. */
   CopyCheck expectCopy();
 

@@ -79,6 +79,7 @@ final class PowerFaults {
                         owner.awaitProgress();
                       }
                     }
+                    scene.volumeOwners().forEach(VolumeOwner::slowDown);
                     return Evidence.ofAll(List.of(gone(chosen), ProcessFaults.mountsGone(mounts)));
                   },
                   () -> Each.of(chosen, PowerFaults::back));

@@ -50,6 +50,7 @@ final class VolumeCopies {
       List<Source> sources = expectCopies(scene);
       var _ =
           client.volumes().snapshots().create(name, sources.stream().map(Source::volume).toList());
+      scene.volumeOwners().forEach(VolumeOwner::slowDown);
       for (Source source : sources) {
         String copy = source.volume() + "-" + name;
         var _ = client.volumes().clone(source.volume() + "@" + name, copy);
@@ -66,6 +67,7 @@ final class VolumeCopies {
     List<String> checked = new ArrayList<>();
     Path repository = Files.createTempDirectory("trivet-backup");
     try (TrivetClient client = connect(scene)) {
+      scene.volumeOwners().forEach(VolumeOwner::slowDown);
       // The second backup starts faster, and is incremental.
       var _ = runBackupCommand(scene, repository, "create");
       // A backup closes the journals, and further commits open them again.
@@ -74,6 +76,7 @@ final class VolumeCopies {
       }
       List<Source> sources = expectCopies(scene);
       String id = runBackupCommand(scene, repository, "create", "-o", "value");
+      scene.volumeOwners().forEach(VolumeOwner::slowDown);
       for (Source source : sources) {
         String copy = source.volume() + "-" + name;
         var _ =

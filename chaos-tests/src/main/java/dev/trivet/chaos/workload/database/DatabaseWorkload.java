@@ -37,6 +37,9 @@ public final class DatabaseWorkload implements Workload, VolumeOwner {
   private static final int MAX_BODY_BYTES = 3000;
   private static final Duration PAUSE = Duration.ofMillis(20);
 
+  /** Short enough for the mount to keep its journal open. */
+  private static final Duration SLOW_PAUSE = Duration.ofMillis(400);
+
   /**
    * After this many rows of a client, most are short, so that a long run's database stays small.
    */
@@ -61,6 +64,7 @@ public final class DatabaseWorkload implements Workload, VolumeOwner {
   private final Ledger ledger = new Ledger();
   private final List<Thread> clients = new ArrayList<>();
   private final List<String> failures = new CopyOnWriteArrayList<>();
+  private volatile Duration pause = SLOW_PAUSE;
   private volatile boolean isStopping;
 
   /**
@@ -122,7 +126,7 @@ public final class DatabaseWorkload implements Workload, VolumeOwner {
       while (!isStopping) {
         try (SqlSession session = server.connect()) {
           while (!isStopping && commit(session, client, client + "-" + sequence++)) {
-            Thread.sleep(PAUSE);
+            Thread.sleep(pause);
           }
         }
       }
@@ -164,6 +168,7 @@ public final class DatabaseWorkload implements Workload, VolumeOwner {
 
   @Override
   public void awaitProgress() throws InterruptedException {
+    pause = PAUSE;
     int target = ledger.count() + COMMITS_BEFORE_FAULT;
     if (!Waiting.comes(PROGRESS_LIMIT, () -> ledger.count() >= target || !failures.isEmpty())) {
       failures.add("the database made no progress for " + PROGRESS_LIMIT.toSeconds() + " s");
@@ -183,6 +188,11 @@ public final class DatabaseWorkload implements Workload, VolumeOwner {
   @Override
   public String volume() {
     return mount.volume();
+  }
+
+  @Override
+  public void slowDown() {
+    pause = SLOW_PAUSE;
   }
 
   @Override
