@@ -209,6 +209,29 @@ tests:
           - {labels: '{alertname="TrivetDataLost"}', value: 1}
           - {labels: '{alertname="TrivetStateDiverged"}', value: 1}
 
+  - name: a journal is blocked and then closed by force
+    interval: 1m
+    input_series:
+      - {series: 'trivet_is_leader{job="trivet", instance="n1"}', values: 1x80}
+      - {series: 'trivet_verdict_finding{job="trivet", instance="n1", finding="journal_blocked"}', values: 2x5 0x75}
+      - {series: 'trivet_journal_incomplete_total{job="trivet", instance="n1"}', values: 0x5 1x75}
+      - {series: 'trivet_journal_incomplete_total{job="trivet", instance="n2"}', values: _x5 1x75}
+      - {series: 'process_uptime_seconds{job="trivet", instance="n2"}', values: _x5 10+60x75}
+    promql_expr_test:
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TrivetJournalBlocked"}', value: 1}
+          - {labels: '{finding="journal_blocked", alertname="TrivetVerdictCritical"}', value: 1}
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{instance="n1", alertname="TrivetJournalIncomplete"}', value: 1}
+          - {labels: '{instance="n2", alertname="TrivetJournalIncomplete"}', value: 1}
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 75m
+        exp_samples: []
+
   - name: a backup may be a day old
     interval: 1m
     input_series:

@@ -188,6 +188,24 @@ groups:
           summary: "The states of the nodes differ, or the CORRUPT alarm is active."
           runbook: docs/how-to/troubleshooting.md#the-nodes-disagree
 
+      - alert: TrivetJournalBlocked
+        expr: max by (job) (trivet_verdict_finding{finding="journal_blocked"} and on (job, instance) trivet_is_leader == 1) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A journal cannot be closed, which blocks its volume, backups and membership changes. See 'trivet doctor'."
+          runbook: docs/how-to/troubleshooting.md#a-journal-is-blocked
+
+      # The second condition covers a node that closed the journal before its first scrape.
+      - alert: TrivetJournalIncomplete
+        expr: |
+          increase(trivet_journal_incomplete_total[1h]) > 0
+          or trivet_journal_incomplete_total > 0 and process_uptime_seconds < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} closed a journal whose last fsyncs may be lost."
+          runbook: docs/how-to/troubleshooting.md#a-journal-is-blocked
+
       - alert: TrivetBackupFailed
         expr: max by (job) (trivet_backup_failed) == 1
         for: 5m

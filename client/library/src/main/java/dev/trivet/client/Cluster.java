@@ -5,6 +5,8 @@ import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.proto.api.AddMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
+import dev.trivet.proto.api.CloseJournalRequest;
+import dev.trivet.proto.api.CloseJournalResponse;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MembersResponse;
@@ -24,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Cluster status and membership ({@code trivet.v1.Admin}). Errors are {@link
  * dev.trivet.errors.TrivetException}s. After an unknown outcome, check {@link #status()} before
- * retrying. Each change returns the resulting members.
+ * retrying. Each membership change returns the resulting members.
  */
 public final class Cluster {
   /** A membership change must be committed by both the old and the new majority. */
@@ -146,6 +148,19 @@ public final class Cluster {
     return changes.startWrite(
         AdminGrpc.getRemoveMemberMethod(),
         RemoveMemberRequest.newBuilder().setName(name).setForce(force).build());
+  }
+
+  /**
+   * Closes a volume's sealed journal although too few nodes have an intact copy, which can lose the
+   * last fsyncs. Does nothing if the volume has no sealed journal. Needs the root role.
+   *
+   * @param acceptLoss without it, a sealed journal causes {@code PRECONDITION_FAILED}
+   */
+  public CloseJournalResponse closeJournal(String volume, boolean acceptLoss) {
+    return Blocking.on(
+        changes.startWrite(
+            AdminGrpc.getCloseJournalMethod(),
+            CloseJournalRequest.newBuilder().setVolume(volume).setAcceptLoss(acceptLoss).build()));
   }
 
   /** Transfers leadership to the voter with this name. */

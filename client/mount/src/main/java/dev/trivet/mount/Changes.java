@@ -7,6 +7,7 @@ import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.journal.Journal;
 import dev.trivet.mount.journal.JournalEntry;
 import dev.trivet.mount.journal.Payload;
+import dev.trivet.mount.journal.SyncCounts;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -33,13 +34,20 @@ final class Changes {
   private final Journal journal;
   private final Clock clock;
   private final IntSupplier featureLevel;
+  private final SyncCounts syncs;
   private volatile boolean isWriteBehind;
 
-  Changes(MetadataCache cache, Journal journal, Clock clock, IntSupplier featureLevel) {
+  Changes(
+      MetadataCache cache,
+      Journal journal,
+      Clock clock,
+      IntSupplier featureLevel,
+      SyncCounts syncs) {
     this.cache = cache;
     this.journal = journal;
     this.clock = clock;
     this.featureLevel = featureLevel;
+    this.syncs = syncs;
   }
 
   void setDurability(Durability durability) {
@@ -135,7 +143,9 @@ final class Changes {
 
   /** As {@link Journal#awaitDurable}. */
   void awaitDurable(long sequence) {
-    journal.awaitDurable(sequence);
+    if (sequence > journal.committedSequence()) {
+      syncs.add(journal.awaitDurable(sequence));
+    }
   }
 
   /** Waits until all that is in the journal now is durable. */

@@ -37,7 +37,8 @@ record MountState(
     Journal journal = Journal.start(store, settings.linger(), session.frames());
     MetadataCache cache =
         new MetadataCache(store, journal::committedSequence, settings.cacheBytes());
-    Changes changes = new Changes(cache, journal, settings.clock(), session::featureLevel);
+    Changes changes =
+        new Changes(cache, journal, settings.clock(), session::featureLevel, session.syncs());
     OpenFiles files = new OpenFiles(cache, changes, store, settings.budget());
     VolumeSpace space = new VolumeSpace(session, changes, files, reported);
     try {

@@ -236,9 +236,10 @@ public final class VolumeMount implements AutoCloseable {
         "trivet_mount_connected", "0 while requests wait for the cluster.", isCertain(), volume);
     page.gauge(
         "trivet_mount_uncommitted_bytes",
-        "Data that was accepted and is not durable yet.",
+        "Data that was accepted and is not committed through Raft yet.",
         files.uncommittedBytes(),
         volume);
+    session.syncs().addTo(page, session.volume());
     connection.statistics().addTo(page, session.volume());
   }
 

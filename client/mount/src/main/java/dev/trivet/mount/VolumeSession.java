@@ -7,6 +7,7 @@ import dev.trivet.client.internal.session.SessionGrant;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.mount.data.CallActivity;
 import dev.trivet.mount.data.DataPath;
+import dev.trivet.mount.journal.SyncCounts;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
@@ -27,6 +28,7 @@ final class VolumeSession extends ClientSession {
 
   private final DataPath data;
   private final @Nullable FrameClient frames;
+  private final SyncCounts syncs = new SyncCounts();
 
   private VolumeSession(
       Channel channel, SessionGrant grant, DataPath data, SessionRetries retries) {
@@ -101,6 +103,11 @@ final class VolumeSession extends ClientSession {
   /** Null if the channel offers no framed connections. */
   @Nullable FrameClient frames() {
     return frames;
+  }
+
+  /** Kept here because a shared mount starts a new journal whenever it is alone again. */
+  SyncCounts syncs() {
+    return syncs;
   }
 
   CallActivity activity() {

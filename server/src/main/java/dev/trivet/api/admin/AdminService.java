@@ -11,6 +11,8 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.api.AddMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
+import dev.trivet.proto.api.CloseJournalRequest;
+import dev.trivet.proto.api.CloseJournalResponse;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
@@ -23,6 +25,7 @@ import dev.trivet.proto.api.TransferLeaderRequest;
 import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
@@ -59,6 +62,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final MemberReports reports;
   private final SpaceMonitor space;
   private final CopyGuard copies;
+  private final BlockedJournals journals;
   private final About about;
   private final AuthInterceptor authInterceptor;
 
@@ -87,6 +91,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.reports = reports;
     this.space = space;
     this.copies = copies;
+    this.journals = new BlockedJournals(log, store);
     this.about = about;
   }
 
@@ -95,7 +100,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     Calls.answer(observer, this::currentStatus);
   }
 
-  /** Needs no quorum, and checks no permission. Blocks for up to a second. */
+  /**
+   * Needs no quorum and no permission, but names only volumes that the caller may read. Blocks for
+   * up to a second.
+   */
   public ClusterStatusResponse currentStatus() {
     space.refresh();
     List<MemberStatus> members = members();
@@ -105,10 +113,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     long applied = Math.max(0, log.appliedIndex());
     ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder();
     ClusterVerdict.Alarms alarms;
+    List<String> blocked;
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
               Counter.SPACE_ALARMS.in(view) > 0, Counter.CORRUPT_ALARMS.in(view) > 0);
+      blocked = journals.volumes(view).stream().map(volume -> visibleName(view, volume)).toList();
       BackupStatus backup = BackupRuns.status(view);
       if (backup.hasLast() || backup.getRunning() > 0) {
         status.setBackup(backup);
@@ -128,7 +138,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setFeatureLevel(featureLevel())
         .setSpace(space.space())
         .addAllMembers(members);
-    return status.setVerdict(ClusterVerdict.of(status.build(), alarms)).build();
+    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked)).build();
+  }
+
+  private String visibleName(ReadView view, VolumeRecord volume) {
+    try {
+      return authInterceptor.caller().storage(view).mayRead(volume) ? volume.getName() : "";
+    } catch (TrivetException _) {
+      // The metrics and the console's login page have no user.
+      return "";
+    }
+  }
+
+  @Override
+  public void closeJournal(
+      CloseJournalRequest request, StreamObserver<CloseJournalResponse> observer) {
+    Calls.answer(observer, () -> journals.close(request));
   }
 
   @Override

@@ -45,10 +45,20 @@ public final class ClusterVerdict {
   }
 
   public static Verdict of(ClusterStatusResponse status, Alarms alarms) {
-    return new ClusterVerdict(status).decide(alarms);
+    return of(status, alarms, List.of());
   }
 
-  private Verdict decide(Alarms alarms) {
+  /**
+   * Also reports blocked journals.
+   *
+   * @param blockedVolumes those whose journal cannot be closed; an empty name hides which one it is
+   */
+  public static Verdict of(
+      ClusterStatusResponse status, Alarms alarms, List<String> blockedVolumes) {
+    return new ClusterVerdict(status).decide(alarms, blockedVolumes);
+  }
+
+  private Verdict decide(Alarms alarms, List<String> blockedVolumes) {
     Optional<Finding> outage = outage();
     if (outage.isPresent()) {
       // Nothing else is added: the login page shows this verdict to every visitor.
@@ -56,6 +66,7 @@ public final class ClusterVerdict {
     }
     List<Finding> unready = voters.stream().flatMap(voter -> problem(voter).stream()).toList();
     List<Finding> findings = new ArrayList<>(damage(alarms));
+    blockedVolumes.stream().distinct().map(Findings::ofBlockedJournal).forEach(findings::add);
     unreachableCopies(unready).ifPresent(findings::add);
     findings.addAll(unready);
     tooFewVoters().ifPresent(findings::add);

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The verdict's findings about disk space and backups. The thresholds are those of the alerts
- * {@code TrivetDiskFull}, {@code TrivetDiskLow} and {@code TrivetBackupTooOld}.
+ * The verdict's findings about disk space, backups and journals. The thresholds are those of the
+ * alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and {@code TrivetBackupTooOld}.
  */
 final class Findings {
   /** A write that does not fit is rejected and removed, so a full disk keeps a few bytes. */
@@ -88,6 +88,16 @@ final class Findings {
       findings.add(warning(Kind.BACKUP_OLD, "The last complete backup is " + old, BACK_UP));
     }
     return findings;
+  }
+
+  static Finding ofBlockedJournal(String volume) {
+    return critical(
+        Kind.JOURNAL_BLOCKED,
+        "The journal of %s cannot be closed, which blocks that volume, backups and membership changes"
+            .formatted(volume.isEmpty() ? "a volume" : "volume " + volume),
+        ("start every node that still has its data, and raise the volume's quota if it is full;"
+                + " if that does not help, run 'trivet %s' as root")
+            .formatted(volume.isEmpty() ? "doctor" : "volume close-journal " + volume));
   }
 
   static Finding critical(Kind kind, String text, String nextStep) {

@@ -6,11 +6,13 @@ import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.util.List;
@@ -98,6 +100,7 @@ record StateMetrics(Monitoring.Sources node) implements MetricSource {
           "etcd_debugging_mvcc_compact_revision",
           "The revision of the last compaction.",
           Counter.COMPACTED_REVISION.in(view));
+      addJournals(page, Journals.unclosed(view));
       addBackups(page, BackupRuns.status(view));
       for (SpaceAlarms.Kind kind : SpaceAlarms.Kind.values()) {
         page.gauge(
@@ -108,6 +111,14 @@ record StateMetrics(Monitoring.Sources node) implements MetricSource {
             ClusterEvents.name(kind));
       }
     }
+  }
+
+  private static void addJournals(MetricsPage page, List<JournalRecord> unclosed) {
+    long open =
+        unclosed.stream().filter(each -> each.getState() == JournalRecord.State.OPEN).count();
+    String help = "Journals of volumes that are not closed.";
+    page.gauge("trivet_journals", help, open, "state", "open");
+    page.gauge("trivet_journals", help, unclosed.size() - open, "state", "sealed");
   }
 
   private static void addBackups(MetricsPage page, BackupStatus backups) {

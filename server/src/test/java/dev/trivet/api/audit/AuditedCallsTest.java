@@ -34,7 +34,10 @@ final class AuditedCallsTest {
 
   private static boolean isOfThePeerPort(String method) {
     return Stream.of(
-            "trivet.peer.", "trivet.scrub.v1.NodeScrub/", "trivet.recovery.v1.Generations/")
+            "trivet.peer.",
+            "trivet.scrub.v1.NodeScrub/",
+            "trivet.recovery.v1.Generations/",
+            "trivet.journal.v1.JournalHolders/")
         .anyMatch(method::startsWith);
   }
 

@@ -34,7 +34,8 @@ import picocli.CommandLine.Parameters;
       VolumeCloneCommand.class,
       VolumeRollbackCommand.class,
       VolumeExportCommand.class,
-      VolumeImportCommand.class
+      VolumeImportCommand.class,
+      VolumeCloseJournalCommand.class
     },
     synopsisSubcommandLabel = "COMMAND")
 public final class VolumeCommand {

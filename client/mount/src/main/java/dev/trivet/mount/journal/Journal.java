@@ -193,12 +193,18 @@ public final class Journal implements AutoCloseable {
    * Waits until the entries up to the given one would survive a crash. They may not be committed
    * yet.
    *
+   * @return whether the replicator made them durable
    * @throws TrivetException as {@link #whenCommitted} fails
    */
-  public void awaitDurable(long sequence) {
-    if (sequence > committedSequence && (replicator == null || !replicator.sync(sequence))) {
+  public boolean awaitDurable(long sequence) {
+    if (sequence <= committedSequence) {
+      return false;
+    }
+    boolean isReplicated = replicator != null && replicator.sync(sequence);
+    if (!isReplicated) {
       Futures.join(whenCommitted(sequence));
     }
+    return isReplicated;
   }
 
   /** Whether fsyncs are currently served without a commit. */

@@ -1,0 +1,59 @@
+package dev.trivet.cli.volume;
+
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.CloseJournalResponse;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "close-journal",
+    description =
+        "Unblock a volume whose journal cannot be replayed completely. Needs the root role.",
+    footer = "Example: trivet volume close-journal db --accept-loss")
+final class VolumeCloseJournalCommand implements Callable<Integer> {
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+
+  @Parameters(paramLabel = "NAME", description = "The volume.")
+  private String name = "";
+
+  @Option(
+      names = "--accept-loss",
+      description =
+          "Keep what the running nodes have, and give up any later fsyncs. Without this option,"
+              + " nothing is changed.")
+  private boolean acceptLoss;
+
+  @Override
+  public Integer call() {
+    try (TrivetClient client = connection.connect()) {
+      CloseJournalResponse response = client.cluster().closeJournal(name, acceptLoss);
+      output.show(
+          () -> response,
+          () -> response.getClosed() ? List.of(name) : List.of(),
+          () ->
+              output.line(
+                  response.getClosed()
+                      ? "closed the journal of volume " + name + "; its last fsyncs may be lost"
+                      : "volume " + name + " has no blocked journal; nothing was changed"));
+      return 0;
+    } catch (TrivetException e) {
+      throw e.code() == ErrorCode.PRECONDITION_FAILED
+          ? new CommandFailure(
+              e,
+              "start every node that still has its data, and raise the volume's quota if it is full;"
+                  + " if the journal stays blocked, add"
+                  + " --accept-loss to keep what the running nodes have")
+          : e;
+    }
+  }
+}
