@@ -274,6 +274,37 @@ final class ReplicatedJournalIT {
   }
 
   @Test
+  void aSecondMountSeesWhatTheOnlyMountOfASharedVolumeHasFsynced() throws IOException {
+    try (InProcessNode node = new InProcessNode()) {
+      for (boolean isLost : List.of(false, true)) {
+        String volume = node.newSharedVolume(0);
+        try (SharingMount first = new SharingMount(node, volume)) {
+          await().until(first.shared::isAlone);
+          long inode = first.create("log", true);
+          byte[] page = InProcessMounts.bytes(PAGE);
+          often()
+              .until(
+                  () -> {
+                    page[0]++;
+                    first.write(inode, 0, page);
+                    first.run(files -> files.sync(inode));
+                    return first.shared.uncommittedBytes() >= 5 * PAGE;
+                  });
+          if (isLost) {
+            first.expire();
+          }
+
+          try (SharingMount second = new SharingMount(node, volume)) {
+            assertThat(second.content("log")).isEqualTo(page);
+            second.put("log", new byte[1]);
+            assertThat((isLost ? second : first).content("log")).hasSize(1);
+          }
+        }
+      }
+    }
+  }
+
+  @Test
   @Order(Integer.MAX_VALUE)
   void aMembershipChangeGetsNewHoldersAndARecoveryReplaysTheSurvivorsEntries() throws Exception {
     byte[] acknowledged;

@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.FileTypes;
@@ -51,12 +50,7 @@ final class TestMount implements AutoCloseable {
   /** A mount with framed connections, which get no faults. */
   static TestMount framed(TrivetClient client, String volume, MountState.Settings settings) {
     FaultyChannel channel = new FaultyChannel(client.channel());
-    return new TestMount(
-        client,
-        volume,
-        settings,
-        channel,
-        Objects.requireNonNull(FrameClient.of(client.channel())).attachTo(channel));
+    return new TestMount(client, volume, settings, channel, channel.withFrames());
   }
 
   private TestMount(
