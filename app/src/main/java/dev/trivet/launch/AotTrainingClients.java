@@ -21,6 +21,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +31,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * The clients of an {@link AotTrainingRun}: some commands, then load from the library, HTTP clients
- * and etcd clients. Arguments: {@code SECONDS ENDPOINT...}.
+ * The clients of an {@link AotTrainingRun}: some commands, then load from the library, HTTP
+ * clients, etcd clients and mounts. Arguments: {@code SECONDS [--tls ENDPOINT CA_FILE]
+ * ENDPOINT...}, where {@code --tls} names a second cluster.
  */
 public final class AotTrainingClients {
   private static final int WRITERS = 32;
@@ -41,8 +43,10 @@ public final class AotTrainingClients {
   private static final int VALUE_BYTES = 256;
   private static final long RETRY_MILLIS = 100;
   private static final long LEADER_MILLIS = 700;
+  private static final long VOLUME_MILLIS = 200;
   private static final long NANOS_PER_SECOND = 1_000_000_000;
   private static final String BUCKET = "rehearsal";
+  private static final String VOLUME = "database";
 
   private AotTrainingClients() {}
 
@@ -50,11 +54,36 @@ public final class AotTrainingClients {
     int code = 1;
     try {
       Main.traceNoBuffers();
-      run(Long.parseLong(arguments[0]), List.of(arguments).subList(1, arguments.length));
+      run(List.of(arguments));
       code = 0;
+    } catch (Exception e) {
+      System.err.println("the training run's clients failed: " + e);
     } finally {
       // Exit even if threads are still running: this is only a training run.
       System.exit(code);
+    }
+  }
+
+  static void run(List<String> arguments) throws Exception {
+    long seconds = Long.parseLong(arguments.getFirst());
+    boolean hasTls = arguments.get(1).equals("--tls");
+    List<String> endpoints = arguments.subList(hasTls ? 4 : 1, arguments.size());
+    runMixedLoad(seconds, endpoints);
+    // The mounts run alone, because among many clients they would make too few calls to be
+    // compiled.
+    if (hasTls) {
+      mount(
+          TrivetClient.builder(List.of(arguments.get(2))).trust(Path.of(arguments.get(3))),
+          Duration.ofSeconds(seconds).dividedBy(5));
+    }
+    mount(TrivetClient.builder(endpoints), Duration.ofSeconds(seconds).dividedBy(2));
+  }
+
+  private static void mount(TrivetClient.Builder cluster, Duration duration) throws IOException {
+    try (TrivetClient client = cluster.deadline(Duration.ofSeconds(30)).connect()) {
+      var _ = client.volumes().create(VOLUME, 0, true);
+      System.out.println(
+          "the mount made " + MountTraining.run(client, VOLUME, duration) + " commits");
     }
   }
 
@@ -63,12 +92,12 @@ public final class AotTrainingClients {
    *
    * @param endpoints the nodes' client addresses, host:port
    */
-  static void run(long seconds, List<String> endpoints) throws Exception {
+  private static void runMixedLoad(long seconds, List<String> endpoints) throws Exception {
     var _ = Cli.commandLine().getUsageMessage();
     commands(endpoints);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         TrivetClient client = TrivetClient.connect(endpoints)) {
-      play(client, threads, System.nanoTime() + seconds * NANOS_PER_SECOND);
+      play(client, threads, System.nanoTime() + seconds * NANOS_PER_SECOND * 4 / 5);
     }
     for (String endpoint : endpoints) {
       ask(endpoint);
@@ -203,7 +232,7 @@ public final class AotTrainingClients {
   private static void volumes(TrivetClient client, long number) throws InterruptedException {
     String name = "rehearsal-" + number;
     var _ = client.volumes().create(name, 0, true);
-    FileTraining.run(client, name);
+    Thread.sleep(VOLUME_MILLIS);
     client.volumes().delete(name);
     var _ = client.cluster().status();
   }

@@ -5,11 +5,20 @@ import dev.trivet.local.FreePorts;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.node.Node;
 import dev.trivet.node.NodeOptions;
+import dev.trivet.node.NodeTls;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
+import dev.trivet.peer.tls.Certificates;
+import dev.trivet.peer.tls.TlsFiles;
 import dev.trivet.store.Folders;
+import dev.trivet.swarm.pki.CertificateAuthority;
+import dev.trivet.swarm.pki.CertificateAuthority.Issued;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -17,27 +26,31 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * The training run for the AOT cache: three nodes in one process, under a mixed load. The build
- * runs it once with {@code -XX:AOTCacheOutput}, so that later JVMs start with linked classes and
- * method profiles.
+ * The training run for the AOT cache: three nodes in one process, under a mixed load, and a cluster
+ * of one node that uses TLS. The build runs it once with {@code -XX:AOTCacheOutput}, so that later
+ * JVMs start with linked classes and method profiles.
  *
  * <p>Arguments: {@code DIR SECONDS [JAVA...]}, where the nodes keep their data in DIR/n1 to n3 and
- * delete it at the end. Given a Java command line, the clients run in their own JVM and get their
- * own cache; otherwise they run in this one.
+ * DIR/tls, and delete it at the end. Given a Java command line, the clients run in their own JVM
+ * and get their own cache; otherwise they run in this one.
  */
 public final class AotTrainingRun {
+  private static final String TLS_NODE = "tls";
+
   private final List<InitialMember> founders = new ArrayList<>();
   private final Path folder;
 
   private AotTrainingRun(Path folder) {
     this.folder = folder;
     for (String name : List.of("n1", "n2", "n3")) {
-      founders.add(
-          new InitialMember(
-              name,
-              new InitialMember.Addresses(
-                  FreePorts.address(), FreePorts.address(), FreePorts.address())));
+      founders.add(member(name));
     }
+  }
+
+  private static InitialMember member(String name) {
+    return new InitialMember(
+        name,
+        new InitialMember.Addresses(FreePorts.address(), FreePorts.address(), FreePorts.address()));
   }
 
   public static void main(String[] arguments) throws Exception {
@@ -53,6 +66,8 @@ public final class AotTrainingRun {
       // Done last, so that the compiler learns as much as it can until here.
       CompilerPriority.lower();
       code = 0;
+    } catch (Exception e) {
+      System.err.println("the training run failed: " + e);
     } finally {
       // Exit even if threads are still running: this is only a training run.
       System.exit(code);
@@ -72,11 +87,21 @@ public final class AotTrainingRun {
       // Exercises a restart with existing data.
       nodes.removeLast().close();
       nodes.add(start(founders.getLast()));
-      List<String> endpoints = founders.stream().map(f -> f.addresses().client()).toList();
+      InitialMember single = member(TLS_NODE);
+      Path authority = Files.createDirectories(folder.resolve(TLS_NODE)).resolve("ca.pem");
+      nodes.add(startWithTls(single, authority));
+      List<String> arguments =
+          new ArrayList<>(
+              List.of(
+                  Long.toString(seconds),
+                  "--tls",
+                  single.addresses().client(),
+                  authority.toString()));
+      founders.forEach(founder -> arguments.add(founder.addresses().client()));
       if (java.isEmpty()) {
-        AotTrainingClients.run(seconds, endpoints);
+        AotTrainingClients.run(arguments);
       } else {
-        runClients(seconds, endpoints, java);
+        runClients(arguments, java);
       }
     } finally {
       for (Node node : nodes) {
@@ -85,30 +110,49 @@ public final class AotTrainingRun {
       for (InitialMember initialMember : founders) {
         Folders.deleteTree(folder.resolve(initialMember.name()));
       }
+      Folders.deleteTree(folder.resolve(TLS_NODE));
     }
   }
 
-  private static void runClients(long seconds, List<String> endpoints, List<String> java)
+  private static void runClients(List<String> arguments, List<String> java)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(java);
     command.add(AotTrainingClients.class.getName());
-    command.add(Long.toString(seconds));
-    command.addAll(endpoints);
+    command.addAll(arguments);
     int code = new ProcessBuilder(command).inheritIO().start().waitFor();
     if (code != 0) {
       throw new IOException("the training run's clients exited with code " + code);
     }
   }
 
-  private Node start(InitialMember initialMember) throws IOException, InterruptedException {
+  /** Writes a new CA's certificate to {@code authority}, and the node's files next to it. */
+  private static Node startWithTls(InitialMember member, Path authority)
+      throws IOException, InterruptedException {
+    Issued ca = CertificateAuthority.create(Instant.now());
+    String host = URI.create("//" + member.addresses().client()).getHost();
+    Issued node =
+        new CertificateAuthority(ca.certificate(), ca.key()).issue(List.of(host), Instant.now());
+    Files.writeString(authority, ca.certificate());
+    TlsFiles files =
+        new TlsFiles(
+            Files.writeString(authority.resolveSibling("node.pem"), node.certificate()),
+            Files.writeString(authority.resolveSibling("node.key"), node.key()),
+            null);
+    return start(
+        options(member, authority.resolveSibling("data"), List.of(member))
+            .with(new NodeTls(Certificates.read(files, InstantSource.system()), null)));
+  }
+
+  private Node start(InitialMember member) throws IOException, InterruptedException {
+    return start(options(member, folder.resolve(member.name()), founders));
+  }
+
+  private static Node start(NodeOptions options) throws IOException, InterruptedException {
     return Node.start(
-        new NodeOptions(
-            initialMember.name(),
-            folder.resolve(initialMember.name()),
-            initialMember.addresses(),
-            "",
-            ClusterSecret.NONE,
-            founders),
-        cause -> System.err.println("a node of the training run failed: " + cause));
+        options, cause -> System.err.println("a node of the training run failed: " + cause));
+  }
+
+  private static NodeOptions options(InitialMember member, Path data, List<InitialMember> all) {
+    return new NodeOptions(member.name(), data, member.addresses(), "", ClusterSecret.NONE, all);
   }
 }

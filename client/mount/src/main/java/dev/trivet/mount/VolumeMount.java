@@ -11,6 +11,7 @@ import dev.trivet.mount.kernel.BootClock;
 import dev.trivet.mount.kernel.FuseConnection;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.Mounts;
+import dev.trivet.mount.kernel.SimulatedKernel;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
@@ -161,6 +162,30 @@ public final class VolumeMount implements AutoCloseable {
         if (files != null) {
           files.close();
         }
+      }
+    }
+  }
+
+  /**
+   * Serves an exclusive volume to a program through a simulated kernel, without mounting it. For
+   * the AOT training run; not part of the client's API.
+   */
+  public static <T> T simulate(
+      TrivetClient client, String volume, SimulatedKernel.Program<T> program) throws IOException {
+    VolumeSession session = attach(client, volume, "simulation");
+    FileSystemSource files = null;
+    try {
+      files = start(session, MountState.Settings.of(WriteBudget.ofHeap()));
+      VolumeFileSystem fileSystem = new VolumeFileSystem(session, files);
+      try (SimulatedKernel kernel = new SimulatedKernel(fileSystem)) {
+        T result = program.run(kernel);
+        fileSystem.syncAll();
+        return result;
+      }
+    } finally {
+      session.close();
+      if (files != null) {
+        files.close();
       }
     }
   }

@@ -1,0 +1,34 @@
+package dev.trivet.launch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.trivet.api.ApiCluster;
+import dev.trivet.api.auth.TokenKind;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.local.TestClients;
+import dev.trivet.state.cluster.FeatureLevel;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class MountTrainingIT {
+  @Test
+  void theTrainingStoresItsFilesThroughTheMountsFileSystem() throws IOException {
+    try (ApiCluster cluster = new ApiCluster(List.of(TokenKind.SIMPLE));
+        TrivetClient client = TestClients.connect(List.of(cluster.endpoints()))) {
+      var _ = cluster.leader().replica.propose(FeatureLevel.raiseTo(FeatureLevel.HIGHEST)).join();
+      var _ = client.volumes().create("database", 0, true);
+
+      long commits = MountTraining.run(client, "database", Duration.ZERO);
+
+      assertThat(commits).isOne();
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(client.volumes().get("database").getUsedBytes())
+                      .isEqualTo((9 << 20) + 8192));
+    }
+  }
+}
