@@ -5,6 +5,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
 import java.nio.ByteBuffer;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,12 @@ final class JournalReplicator {
 
   /** How long an fsync waits for a holder before it turns to Raft. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /**
+   * One for each mount of the process that may have connections, whose buffers are outside the
+   * heap.
+   */
+  private static final Semaphore MOUNTS = new Semaphore(Budget.heapPart(8 << 20, 64));
 
   private static final int APPEND_BYTES = 120 << 10;
   private static final Executor IN_A_SECOND =
@@ -214,11 +222,12 @@ final class JournalReplicator {
     syncCount =
         now - lastSyncNanos > FREQUENT_GAP_NANOS ? 1 : Math.min(syncCount + 1, FREQUENT_SYNCS);
     lastSyncNanos = now;
-    if (syncCount == FREQUENT_SYNCS && !isWanted && !isClosed) {
+    if (syncCount == FREQUENT_SYNCS && !isWanted && !isClosed && MOUNTS.tryAcquire()) {
       try {
         waiter = new FrameWaiter();
       } catch (TrivetException _) {
         // The process has no descriptor left, which must not fail an fsync.
+        MOUNTS.release();
         return;
       }
       isWanted = true;
@@ -241,6 +250,7 @@ final class JournalReplicator {
     isWorking = false;
     links.closeAll();
     if (waiter != null) {
+      MOUNTS.release();
       waiter.close();
       waiter = null;
     }
