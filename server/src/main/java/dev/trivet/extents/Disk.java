@@ -41,7 +41,7 @@ final class Disk {
 
   /** Lends the work a buffer, which it must not retain. */
   <T> T withBuffer(BufferedWork<T> work) throws IOException {
-    return call(
+    return operations.callInPlace(
         () -> {
           ByteBuffer free = buffers.pollFirst();
           ByteBuffer buffer = free == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : free.clear();

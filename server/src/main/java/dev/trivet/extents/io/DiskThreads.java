@@ -60,9 +60,11 @@ public final class DiskThreads {
 
   /** Returns when the work has ended. A platform thread does the work itself. */
   public <T> T call(Work<T> work) throws IOException {
-    if (Thread.currentThread().isVirtual()) {
-      return join(submit(work));
-    }
+    return Thread.currentThread().isVirtual() ? join(submit(work)) : callInPlace(work);
+  }
+
+  /** Does the work on the calling thread, for transfers that are cheaper than a thread switch. */
+  public <T> T callInPlace(Work<T> work) throws IOException {
     permits.acquireUninterruptibly();
     return runAndRelease(work);
   }
