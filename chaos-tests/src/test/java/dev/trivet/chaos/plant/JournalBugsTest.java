@@ -208,7 +208,7 @@ final class JournalBugsTest {
     }
   }
 
-  /** Loads the model and the journal's classes anew, and the state machine if it is edited. */
+  /** Reloads the model and the journal's classes, and the state machine if it is edited. */
   private static final class EditedClasses extends ClassLoader {
     private static final String STATE_MACHINE = "dev.trivet.state.";
 
