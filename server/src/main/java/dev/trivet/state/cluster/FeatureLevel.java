@@ -35,8 +35,14 @@ public final class FeatureLevel {
   /** Journals beside the Raft log. */
   public static final int REPLICATED_JOURNAL = 4;
 
+  /** Short leases of sessions, and the faster protocol of shared volumes. */
+  public static final int SHORT_LEASES = 5;
+
+  /** Extents that are spread over more than three members. */
+  public static final int LAYOUT = 6;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = REPLICATED_JOURNAL;
+  public static final int HIGHEST = LAYOUT;
 
   private FeatureLevel() {}
 
