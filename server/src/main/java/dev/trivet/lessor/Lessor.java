@@ -226,7 +226,10 @@ public final class Lessor implements AppliedListener, AutoCloseable {
           deadlines.drop();
         }
         case Change.MountsChanged _ -> {}
-        case Change.Compacted _, Change.ExtentReferenced _, Change.ExtentReleased _ -> {}
+        case Change.Compacted _,
+            Change.ExtentReferenced _,
+            Change.ExtentReleased _,
+            Change.LayoutChanged _ -> {}
       }
     }
     // Set last, so that a reader of a revision no longer finds the leases that it ended.

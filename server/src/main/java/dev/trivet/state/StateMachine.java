@@ -16,6 +16,7 @@ import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.keys.KeyCommands;
+import dev.trivet.state.layout.LayoutCommands;
 import dev.trivet.state.leases.LeaseCommands;
 import dev.trivet.state.members.MemberReservations;
 import dev.trivet.state.objects.ExtentReferences;
@@ -211,6 +212,7 @@ public final class StateMachine {
           keys(context, () -> LeaseCommands.expireLeases(context, command.getExpireLeases()));
       case KEEP_PLACE -> MemberReservations.keep(context, command.getKeepPlace());
       case GIVE_UP_PLACE -> MemberReservations.giveUp(context, command.getGiveUpPlace());
+      case LAYOUT -> LayoutCommands.apply(context, command.getLayout());
       case SPACE_ALARM -> SpaceAlarms.set(context, command.getSpaceAlarm());
       case RAISE_FEATURE_LEVEL -> FeatureLevel.raise(context, command.getRaiseFeatureLevel());
       case CHANGE_SETTINGS -> Settings.change(context, command.getChangeSettings());

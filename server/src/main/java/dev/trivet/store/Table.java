@@ -77,6 +77,8 @@ public enum Table {
   VOLUME_SNAPSHOT(70, "volume-snapshot", Kind.REPLICATED),
   /** Volume, table, key and generation to the value that a file's row had at a snapshot. */
   SAVED_ROW(71, "saved-row", Kind.REPLICATED_LARGE),
+  /** The layout, its partitions, and zone labels. From feature level 6 on. */
+  LAYOUT(120, "layout", Kind.REPLICATED),
   /** Member id to a member reservation. */
   PLACE(29, "place", Kind.REPLICATED),
   /**

@@ -106,6 +106,7 @@ final class Ledger {
       case Change.LeaseGranted _,
           Change.ExtentReferenced _,
           Change.ExtentReleased _,
+          Change.LayoutChanged _,
           Change.Restored _,
           Change.MountsChanged _,
           Change.Compacted _ -> {}

@@ -77,7 +77,7 @@ final class AuditedCalls {
     add(NEVER, "trivet.v1.Admin", "Status");
     add(BY_REQUEST, "trivet.v1.Admin", "Restore");
     add(ALWAYS, "trivet.v1.Admin", "AddMember PromoteMember RemoveMember TransferLeader");
-    add(ALWAYS, "trivet.v1.Admin", "CloseJournal");
+    add(ALWAYS, "trivet.v1.Admin", "CloseJournal AddStorageMember DrainMember SetZone");
     add(NEVER, "trivet.v1.Settings", "GetSettings");
     add(ALWAYS, "trivet.v1.Settings", "FinalizeUpgrade ChangeSettings");
     add(NEVER, "trivet.v1.StorageAccess", "GetRole");

@@ -137,6 +137,7 @@ public final class Permissions {
           RECORD_DEAD_BYTES,
           JOURNAL,
           GIVE_UP_PLACE,
+          LAYOUT,
           ISSUE_TOKEN,
           RENEW_TOKEN ->
           null;

@@ -57,12 +57,13 @@ public final class FeatureLevel {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }
     return switch (command.getKindCase()) {
-      case CHANGE_SETTINGS,
-          SET_BUCKET_OWNER,
-          UNDELETE_VOLUME,
-          PURGE_TRASH,
-          GRANT_STORAGE,
-          REVOKE_STORAGE ->
+      case LAYOUT -> LAYOUT;
+      case CHANGE_SETTINGS ->
+          command.getChangeSettings().hasHealAfterMillis()
+                  || command.getChangeSettings().hasMoveBytesPerSecond()
+              ? LAYOUT
+              : STORAGE_CONTROL;
+      case SET_BUCKET_OWNER, UNDELETE_VOLUME, PURGE_TRASH, GRANT_STORAGE, REVOKE_STORAGE ->
           STORAGE_CONTROL;
       case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> EXTENDED_STORAGE;
       case BACKUP_RUN -> command.getBackupRun().hasHistory() ? BOUNDED_COMMANDS : EXTENDED_STORAGE;

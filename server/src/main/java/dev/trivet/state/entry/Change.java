@@ -52,6 +52,9 @@ public sealed interface Change {
   /** A shared volume has a new change in its feed, or its mounts' status may have changed. */
   record MountsChanged(long volume) implements Change {}
 
+  /** The layout was created or has a new version. */
+  record LayoutChanged() implements Change {}
+
   /** A manifest or a slice names this extent for the first time. */
   record ExtentReferenced(ExtentId id) implements Change {}
 

@@ -53,6 +53,10 @@ public enum Counter {
   STORAGE_OPEN("storage-open", 0),
   /** How long a removed volume stays in the trash. */
   TRASH_RETENTION_MILLIS("trash-retention", 24 * 3_600_000L),
+  /** How long a member may be unreachable before others take its place; 0 for ever. */
+  HEAL_AFTER_MILLIS("heal-after", 30 * 60_000L),
+  /** How fast each member may receive partitions; 0 for no limit. */
+  MOVE_BYTES_PER_SECOND("move-bandwidth", 32L << 20),
   /** How many volumes are in the trash. */
   TRASH_COUNT("trash-count", 0),
   /** The last epoch given to a journal. */

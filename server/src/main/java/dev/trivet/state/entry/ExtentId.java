@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
-/** Name of an extent: 128 random bits, never used twice. */
+/**
+ * Name of an extent, never used twice. Its first byte is its partition. In a cluster with a layout,
+ * bytes 3 to 7 are the epoch in which its upload began. All other bits are random.
+ */
 public record ExtentId(long high, long low) implements Comparable<ExtentId> {
   public static final int BYTES = 16;
 
@@ -24,6 +27,11 @@ public record ExtentId(long high, long low) implements Comparable<ExtentId> {
   /** From 32 hexadecimal digits. */
   public static ExtentId parse(String hex) {
     return of(HexFormat.of().parseHex(hex));
+  }
+
+  /** From 0 to 255. */
+  public int partition() {
+    return (int) (high >>> 56);
   }
 
   public byte[] toBytes() {

@@ -7,6 +7,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -27,10 +28,13 @@ public final class ExtentReferences {
 
   private ExtentReferences() {}
 
-  /** False if the extent is garbage. A command that refers to it must then be rejected. */
+  /**
+   * False if the extent is garbage, or is new and was uploaded to holders that have changed since.
+   * A command that refers to it must then be rejected.
+   */
   public static boolean mayRetain(EntryContext context, ExtentId id) {
     ExtentRecord record = record(context, id);
-    return record == null || record.getReferences() > 0;
+    return record == null ? Layout.accepts(context.rows(), id) : record.getReferences() > 0;
   }
 
   /**

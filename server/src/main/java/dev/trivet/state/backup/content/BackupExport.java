@@ -85,7 +85,10 @@ public final class BackupExport {
         }
       }
     }
-    chunks.add(RestoreSteps.SETTINGS, ByteString.EMPTY, Settings.in(rows).toByteString());
+    chunks.add(
+        RestoreSteps.SETTINGS,
+        ByteString.EMPTY,
+        Settings.portable(Settings.in(rows)).toByteString());
   }
 
   private void volumes() {

@@ -179,7 +179,10 @@ public final class RestoreSteps {
   /** Returns false: such a row publishes nothing. */
   private boolean clusterRow(String table, SnapshotRow row) {
     if (table.equals(SETTINGS)) {
-      var _ = Settings.change(context, RestoredIds.parse(ClusterSettings.parser(), row.getValue()));
+      var _ =
+          Settings.change(
+              context,
+              Settings.portable(RestoredIds.parse(ClusterSettings.parser(), row.getValue())));
     } else if (BackupScope.KEYS.has(table)) {
       RestoreCommands.take(context, SnapshotRows.newBuilder().setTable(table).addRows(row).build());
     } else {
