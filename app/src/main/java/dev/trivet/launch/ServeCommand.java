@@ -12,6 +12,7 @@ import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
+import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.logs.LogOptions;
@@ -110,6 +111,14 @@ final class ServeCommand implements Callable<Integer> {
           "File with the cluster secret, the same on all nodes. The Raft and peer ports"
               + " reject callers without it.")
   private @Nullable Path secret;
+
+  @Option(
+      names = "--root-password-file",
+      paramLabel = "FILE",
+      description =
+          "Serve no client until authentication is on. If it is off when the node starts, give root"
+              + " the password in this file, the same on all nodes, and turn it on.")
+  private @Nullable Path rootPasswordFile;
 
   @Option(
       names = "--max-request-bytes",
@@ -266,13 +275,32 @@ final class ServeCommand implements Callable<Integer> {
     }
   }
 
-  private static Node start(NodeOptions options, CompletableFuture<Throwable> end)
+  private Node start(NodeOptions options, CompletableFuture<Throwable> end)
       throws IOException, InterruptedException {
     try {
-      return Node.start(options, end::complete);
+      return Node.start(options, rootPassword(), end::complete);
     } catch (RuntimeException e) {
       throw DiskFailure.named(e);
     }
+  }
+
+  /** Reads the file as a client reads its --password-file, so that one file serves both. */
+  private @Nullable String rootPassword() {
+    if (rootPasswordFile == null) {
+      return null;
+    }
+    String password;
+    try {
+      password = InputText.read(rootPasswordFile).replaceFirst("\\R\\z", "");
+    } catch (IOException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot read --root-password-file " + rootPasswordFile + ": " + e, e);
+    }
+    if (InputText.trim(password).isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--root-password-file " + rootPasswordFile + " is empty");
+    }
+    return password;
   }
 
   private void printSettings() {

@@ -10,6 +10,7 @@ import dev.trivet.peer.PeerServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Serves a node's ports until it belongs to a cluster: other nodes can discover its identity, and
@@ -23,14 +24,7 @@ final class BootstrapServer {
       throws IOException, InterruptedException {
     BootstrapService bootstrapService =
         new BootstrapService(bootstrap::identity, List::of, List::of, _ -> {}, () -> 0);
-    ClientPort port =
-        new ClientPort(
-            options.bind(options.addresses().client()),
-            options.tls().client(),
-            new NotServingHandler(bootstrap::waitsFor),
-            Map.of(
-                "/livez", _ -> HttpReply.text(200, "ok\n"),
-                "/readyz", _ -> HttpReply.text(503, bootstrap.waitsFor() + "\n")));
+    ClientPort port = notServing(options, bootstrap::waitsFor);
     try (Closer closer = new Closer()) {
       closer.add(
           PeerServer.start(
@@ -43,5 +37,16 @@ final class BootstrapServer {
       closer.add(port).start();
       return bootstrap.await();
     }
+  }
+
+  /** A client port, not yet started, that rejects every request with a reason. */
+  static ClientPort notServing(NodeOptions options, Supplier<String> reason) {
+    return new ClientPort(
+        options.bind(options.addresses().client()),
+        options.tls().client(),
+        new NotServingHandler(reason),
+        Map.of(
+            "/livez", _ -> HttpReply.text(200, "ok\n"),
+            "/readyz", _ -> HttpReply.text(503, reason.get() + "\n")));
   }
 }

@@ -53,7 +53,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,6 +89,18 @@ public final class Node implements AutoCloseable {
    */
   public static Node start(NodeOptions options, Consumer<Throwable> onFatal)
       throws IOException, InterruptedException {
+    return start(options, null, onFatal);
+  }
+
+  /**
+   * Like {@link #start(NodeOptions, Consumer)}, but with a password it also blocks, and serves no
+   * client, until authentication is on.
+   *
+   * @param rootPassword what root's password becomes if authentication is off
+   */
+  public static Node start(
+      NodeOptions options, @Nullable String rootPassword, Consumer<Throwable> onFatal)
+      throws IOException, InterruptedException {
     Closer closer = new Closer();
     try {
       DataDirectory folder = closer.add(DataDirectory.open(options.data()));
@@ -96,11 +110,7 @@ public final class Node implements AutoCloseable {
         StagedParts.settle(folder.path(), identity.clusterId());
         DataParts.requireAll(folder.path());
       }
-      CommandLog log = build(options, folder.path(), identity, closer, onFatal);
-      if (!identity.isComplete()) {
-        DataParts.sync(folder.path());
-        new IdentityFile(folder.path()).write(identity.complete());
-      }
+      CommandLog log = build(options, rootPassword, folder.path(), identity, closer, onFatal);
       return new Node(closer, log, identity.self());
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       closer.close();
@@ -121,11 +131,14 @@ public final class Node implements AutoCloseable {
 
   private static CommandLog build(
       NodeOptions options,
+      @Nullable String rootPassword,
       Path folder,
       Identity identity,
       Closer closer,
-      Consumer<Throwable> onFatal)
-      throws IOException {
+      Consumer<Throwable> fatalHandler)
+      throws IOException, InterruptedException {
+    CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+    Consumer<Throwable> onFatal = fatalHandler.andThen(fatal::complete);
     Generations generations =
         Generations.open(folder, identity.clusterId(), identity.self(), onFatal);
     StoreOptions storeOptions = StoreOptions.forHeap(Runtime.getRuntime().maxMemory());
@@ -283,6 +296,13 @@ public final class Node implements AutoCloseable {
     api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
     api.monitoring().limitNames(options.metricNameLimit());
     api.monitoring().reportSettings(NodeSettings.of(options));
+    if (!identity.isComplete()) {
+      DataParts.sync(folder);
+      new IdentityFile(folder).write(identity.complete());
+    }
+    if (rootPassword != null) {
+      new AuthBootstrap(replica, state::access).await(options, rootPassword, fatal);
+    }
     closer
         .add(
             new ClientPort(

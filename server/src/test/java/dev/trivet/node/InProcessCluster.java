@@ -37,6 +37,10 @@ final class InProcessCluster implements AutoCloseable {
   private final ExecutorService starts = Executors.newCachedThreadPool();
 
   InProcessCluster(Path directory, int founderCount) {
+    this(directory, founderCount, null);
+  }
+
+  InProcessCluster(Path directory, int founderCount, @Nullable String rootPassword) {
     this.directory = directory;
     List<String> ports = Ports.free(12).stream().map(port -> "127.0.0.1:" + port).toList();
     for (int i = 0; i < 4; i++) {
@@ -50,7 +54,7 @@ final class InProcessCluster implements AutoCloseable {
         founders.add(new InitialMember(name, own));
       }
     }
-    founders.forEach(initialMember -> start(initialMember.name()));
+    founders.forEach(initialMember -> start(initialMember.name(), rootPassword));
   }
 
   InitialMember.Addresses addresses(String name) {
@@ -63,6 +67,10 @@ final class InProcessCluster implements AutoCloseable {
 
   /** Returns at once: a node's start blocks until it belongs to a cluster. */
   void start(String name) {
+    start(name, null);
+  }
+
+  void start(String name, @Nullable String rootPassword) {
     NodeOptions options =
         new NodeOptions(
             name, directory.resolve(name), addresses(name), "", ClusterSecret.NONE, founders);
@@ -71,7 +79,9 @@ final class InProcessCluster implements AutoCloseable {
             nodes.put(
                 name,
                 starts.submit(
-                    () -> Node.start(options, error -> fatalErrors.putIfAbsent(name, error)))))
+                    () ->
+                        Node.start(
+                            options, rootPassword, error -> fatalErrors.putIfAbsent(name, error)))))
         .isNull();
   }
 

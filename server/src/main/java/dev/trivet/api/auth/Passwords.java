@@ -77,7 +77,7 @@ public final class Passwords implements AutoCloseable {
   private final int iterations;
 
   /** Uses the default cost, unless a test lowers it by {@code trivet.password-iterations}. */
-  static Passwords configured() {
+  public static Passwords configured() {
     return new Passwords(Integer.getInteger("trivet.password-iterations", ITERATIONS));
   }
 
