@@ -25,7 +25,7 @@ public final class Main {
       shareBuffers();
       NativeLibrary.loadAhead();
       LogProvider.choose();
-    } else if (Set.of("mount", "volume-plugin").contains(Cli.commandName(arguments))) {
+    } else if (Set.of("mount", "volume-plugin", "csi").contains(Cli.commandName(arguments))) {
       CompilerPriority.lower();
       Thread.setDefaultUncaughtExceptionHandler(Main::exitIfOutOfMemory);
     }

@@ -53,7 +53,7 @@ final class OutputFormsIT {
    * or nothing.
    */
   private static final Set<String> ELSEWHERE =
-      Set.of("mount", "umount", "volume-plugin", "blob cat");
+      Set.of("mount", "umount", "volume-plugin", "csi", "blob cat");
 
   /**
    * How a command is used. In arguments {@code @} stands for something that no other use has.

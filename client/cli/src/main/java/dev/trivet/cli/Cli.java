@@ -23,6 +23,7 @@ import dev.trivet.cli.kv.WatchCommand;
 import dev.trivet.cli.options.TypedValues;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.volume.CsiCommand;
 import dev.trivet.cli.volume.MountCommand;
 import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
@@ -141,6 +142,7 @@ public final class Cli {
         new AuthCommand(),
         new DoctorCommand(),
         new VolumePluginCommand(),
+        new CsiCommand(),
         new BenchCommand(),
         new CompletionCommand(),
         new VersionCommand());

@@ -30,13 +30,19 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
   private static final Logger LOG = LoggerFactory.getLogger(DriverConnection.class);
   private static final String CONTENT_TYPE = "application/vnd.docker.plugins.v1.1+json";
 
-  private final VolumeDriver driver;
+  /** Implements the calls. May block. */
+  interface Handler {
+    /** The response, or null if there is no such call. */
+    @Nullable Struct answer(String path, Struct request);
+  }
+
+  private final Handler driver;
   private final Phaser calls;
 
   /**
    * @param calls has a party for each call, from its start until its response is sent
    */
-  DriverConnection(VolumeDriver driver, Phaser calls) {
+  DriverConnection(Handler driver, Phaser calls) {
     this.driver = driver;
     this.calls = calls;
   }

@@ -16,7 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options in {@code driver_opts} of a stack file, or in {@code docker volume create --opt}.
+ * The options in {@code driver_opts} of a stack file, in {@code docker volume create --opt}, or in
+ * the parameters of a StorageClass.
  *
  * @param quotaBytes the most that the volume's files may hold; 0 is no limit
  * @param durability unspecified if the option is not given
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param from the volume or snapshot to clone; empty for none
  * @param schedule null if the option is not given
  */
-record DriverOptions(
+public record DriverOptions(
     long quotaBytes,
     Durability durability,
     @Nullable Boolean shared,
@@ -48,7 +49,7 @@ record DriverOptions(
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if one is unknown or malformed
    */
-  static DriverOptions of(Struct options) {
+  public static DriverOptions of(Struct options) {
     long quotaBytes = 0;
     boolean isGiven = false;
     Boolean shared = null;
@@ -139,7 +140,7 @@ record DriverOptions(
    *
    * @throws dev.trivet.errors.TrivetException VOLUME_EXISTS if one differs
    */
-  void requireMatch(VolumeRecord volume) {
+  public void requireMatch(VolumeRecord volume) {
     String name = volume.getName();
     if (quotaBytes != 0 && volume.getQuotaBytes() != quotaBytes) {
       throw ErrorCode.VOLUME_EXISTS.exception(
@@ -167,7 +168,7 @@ record DriverOptions(
   }
 
   /** Creates the volume unless it exists. */
-  CreateVolumeRequest toRequest(String name) {
+  public CreateVolumeRequest toRequest(String name) {
     CreateVolumeRequest.Builder request =
         CreateVolumeRequest.newBuilder()
             .setName(name)

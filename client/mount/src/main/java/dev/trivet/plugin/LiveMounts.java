@@ -124,6 +124,22 @@ final class LiveMounts {
     deadline.await(closing, "unmounting volume " + volume);
   }
 
+  /** Ends a mount whatever its users. One that is still being made ends after the grace period. */
+  void unmountAll(String volume, CallDeadline deadline) {
+    CompletableFuture<Boolean> closing;
+    lock.lock();
+    try {
+      LiveMount mount = byVolume.get(volume);
+      if (mount == null || !(mount.isOpen() || mount.isResumed)) {
+        return;
+      }
+      closing = beginClosing(mount);
+    } finally {
+      lock.unlock();
+    }
+    deadline.await(closing, "unmounting volume " + volume);
+  }
+
   /**
    * Ends a mount that has no user.
    *

@@ -57,7 +57,7 @@ final class PluginSocket implements AutoCloseable {
    *
    * @throws IOException if the socket cannot be made
    */
-  static PluginSocket serve(Path path, VolumeDriver driver) throws IOException {
+  static PluginSocket serve(Path path, DriverConnection.Handler driver) throws IOException {
     Files.createDirectories(path.toAbsolutePath().getParent());
     Files.deleteIfExists(path);
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());

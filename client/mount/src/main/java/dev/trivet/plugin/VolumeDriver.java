@@ -70,7 +70,7 @@ final class VolumeDriver {
         case "/VolumeDriver.Path" -> done("Mountpoint", text(mounts.directoryOf(name(request))));
         case "/VolumeDriver.Get" -> get(name(request), deadline);
         case "/VolumeDriver.List" -> list(deadline);
-        case DriverPaths.YIELD_CALL -> yieldTo(request);
+        case DriverPaths.YIELD_CALL -> yieldTo(request, handOver);
         default -> null;
       };
     } catch (TrivetException e) {
@@ -82,7 +82,7 @@ final class VolumeDriver {
     return Struct.newBuilder().putFields("Err", text(message)).build();
   }
 
-  private Struct yieldTo(Struct successor) {
+  static Struct yieldTo(Struct successor, Runnable handOver) {
     if (!successor.getFieldsOrDefault(Predecessor.TAKE_OVER, text("")).getBoolValue()) {
       return error("a volume driver is running");
     }

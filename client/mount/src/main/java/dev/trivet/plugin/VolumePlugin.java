@@ -3,7 +3,6 @@ package dev.trivet.plugin;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.plugin.keeper.DriverPaths;
-import dev.trivet.plugin.keeper.KeeperClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,16 +11,9 @@ import java.util.concurrent.CountDownLatch;
 
 /** The running driver: socket, mounts and connections to the cluster. Closed once. */
 public final class VolumePlugin implements AutoCloseable {
-  /**
-   * How long a mount waits for the call that claims it. Swarm starts a task again after a few
-   * seconds, perhaps on another server.
-   */
-  private static final Duration GRACE = Duration.ofSeconds(10);
-
   /** How long Mount and Create wait for an election, or for a dead holder's session to expire. */
   private static final Duration WAIT = Duration.ofSeconds(30);
 
-  private static final Duration ABANDONED_CHECK = Duration.ofSeconds(2);
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
   /**
@@ -30,37 +22,29 @@ public final class VolumePlugin implements AutoCloseable {
    */
   private static final int USE_SECONDS = 40;
 
-  private static final int CLOSE_SECONDS = 15;
-
   /** A stopped plugin has exited by then, and must not be killed earlier. */
-  public static final int STOP_SECONDS = USE_SECONDS + CLOSE_SECONDS + 15;
+  public static final int STOP_SECONDS = USE_SECONDS + DriverCore.CLOSE_SECONDS + 15;
 
   private final TrivetClient client;
   private final VolumeCatalog catalog;
-  private final LiveMounts mounts;
-  private final KeeperClient keeper;
-  private final MountHandover handover;
+  private final DriverCore core;
   private final PluginSocket socket;
-  private final Thread releaser;
   private final Thread reporter;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
-  VolumePlugin(
-      TrivetClient client, DriverPaths paths, KeeperClient keeper, LiveMounts mounts, Duration wait)
+  VolumePlugin(TrivetClient client, DriverPaths paths, DriverCore core, Duration wait)
       throws IOException {
     this.client = client;
-    this.keeper = keeper;
-    this.mounts = mounts;
-    this.handover = new MountHandover(mounts, keeper);
+    this.core = core;
+    LiveMounts mounts = core.mounts();
     this.catalog = VolumeCatalog.start(client.volumes(), paths.mounts());
     try {
       VolumeDriver driver = new VolumeDriver(catalog, mounts, wait, this::handOver);
-      this.socket = PluginSocket.serve(paths.socket(), driver);
+      this.socket = PluginSocket.serve(paths.socket(), driver::answer);
     } catch (IOException | RuntimeException e) {
       catalog.close();
       throw e;
     }
-    this.releaser = Thread.ofPlatform().daemon().name("abandoned-mounts").start(this::release);
     WorkloadReporter workloads =
         new WorkloadReporter(paths.workloadsFile(), mounts::sessionIds, client.channel());
     this.reporter = Thread.ofVirtual().name("workload-reporter").start(workloads::run);
@@ -87,21 +71,17 @@ public final class VolumePlugin implements AutoCloseable {
 
   static VolumePlugin start(
       DriverPaths given, TrivetClient client, boolean takesOver, Duration wait) throws IOException {
-    KeeperClient keeper = null;
+    DriverCore core = null;
     try {
       Predecessor.displace(given.socket(), takesOver, client.volumes());
       // The mount table has paths without symbolic links.
       DriverPaths paths =
           new DriverPaths(given.socket(), Files.createDirectories(given.mounts()).toRealPath());
-      paths.createStateDirectory();
-      keeper = KeeperClient.start(paths);
-      KernelMounts kernel = new KernelMounts(client, paths, keeper, holder(), wait);
-      LiveMounts mounts = new LiveMounts(kernel, paths.mounts(), GRACE);
-      kernel.resumeAll(mounts);
-      return new VolumePlugin(client, paths, keeper, mounts, wait);
+      core = DriverCore.start(paths, client, holder(), wait);
+      return new VolumePlugin(client, paths, core, wait);
     } catch (IOException | RuntimeException e) {
-      if (keeper != null) {
-        keeper.close();
+      if (core != null) {
+        core.close();
       }
       client.close();
       throw e;
@@ -110,7 +90,7 @@ public final class VolumePlugin implements AutoCloseable {
 
   /** Adds the metrics of the driver and of its mounts. */
   public void addMetrics(MetricsPage page) {
-    mounts.addMetrics(page);
+    core.addMetrics(page);
   }
 
   /** Without a process id, because the session outlives the process. */
@@ -118,22 +98,9 @@ public final class VolumePlugin implements AutoCloseable {
     return Files.readString(HOST_NAME).strip() + ", volume plugin";
   }
 
-  private void release() {
-    try {
-      while (true) {
-        Thread.sleep(ABANDONED_CHECK);
-        mounts.releaseAbandoned();
-      }
-    } catch (InterruptedException _) {
-      // The plugin was closed.
-    }
-  }
-
   private void handOver() {
-    handover.suspendForSuccessor();
-    mounts.closeAll(Duration.ofSeconds(2));
+    core.handOver();
     catalog.close();
-    keeper.close();
     socket.stopListening();
     replaced.countDown();
   }
@@ -149,19 +116,11 @@ public final class VolumePlugin implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (replaced.getCount() > 0) {
-      if (!handover.isPossible()) {
-        var _ = mounts.stopMounting();
-      }
-      mounts.awaitUnused(Duration.ofSeconds(USE_SECONDS));
-      handover.suspendForStop();
-      mounts.closeAll(Duration.ofSeconds(CLOSE_SECONDS));
-    }
-    releaser.interrupt();
+    core.drain(Duration.ofSeconds(USE_SECONDS));
     reporter.interrupt();
     socket.close();
     catalog.close();
-    keeper.close();
+    core.close();
     client.close();
   }
 }

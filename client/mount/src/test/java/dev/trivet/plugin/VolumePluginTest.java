@@ -191,7 +191,8 @@ final class VolumePluginTest {
     LiveMounts mounts = new LiveMounts((_, _) -> new NoMount(), folder, Duration.ofMinutes(1));
     DriverPaths paths = new DriverPaths(path, folder);
     VolumePlugin busy =
-        new VolumePlugin(client, paths, KeeperClient.start(paths), mounts, Duration.ZERO);
+        new VolumePlugin(
+            client, paths, new DriverCore(KeeperClient.start(paths), mounts), Duration.ZERO);
     try (EngineConnection caller = new EngineConnection(path)) {
       assertThat(caller.error("/VolumeDriver.Mount", VOLUME)).isEmpty();
 

@@ -130,6 +130,11 @@ final class MetricsOption implements OfOneCommand {
     return endpoint;
   }
 
+  /** Rejects a malformed address without binding it. */
+  void validate() {
+    var _ = parse();
+  }
+
   private @Nullable HostAndPort parse() {
     List<String> given = Endpoints.parse(List.of(address)).addresses();
     if (given.size() > 1 || Endpoints.parse(List.of(address)).scheme().equals("https://")) {

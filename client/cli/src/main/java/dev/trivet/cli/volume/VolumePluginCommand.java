@@ -86,7 +86,8 @@ public final class VolumePluginCommand implements Callable<Integer> {
     }
   }
 
-  private static void stop(Thread serving, CountDownLatch closed) {
+  /** For a shutdown hook: interrupts a driver's thread and waits until it has closed. */
+  static void stop(Thread serving, CountDownLatch closed) {
     serving.interrupt();
     try {
       closed.await();

@@ -1,0 +1,51 @@
+package dev.trivet.csi.controller;
+
+import dev.trivet.client.TrivetClient;
+import dev.trivet.csi.kubernetes.KubernetesApi;
+import dev.trivet.csi.kubernetes.LeaderElection;
+import dev.trivet.csi.kubernetes.Reconciler;
+import dev.trivet.csi.kubernetes.Reconcilers;
+import dev.trivet.csi.services.ControllerService;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Selects the reconcilers that a driver runs, always or as the leader.
+ *
+ * @param podsOnDeadMounts the UIDs of this server's pods that have a dead mount
+ */
+public record KubernetesController(
+    ControllerSettings settings,
+    String driverName,
+    String nodeId,
+    TrivetClient client,
+    ControllerService volumes,
+    Supplier<Set<String>> podsOnDeadMounts) {
+  /** Runs the controller until the result is closed. */
+  public Reconcilers start() {
+    KubernetesApi api = settings.api();
+    // A server has one active driver, so the next one there continues to lead without a delay.
+    LeaderElection.Candidate candidate =
+        new LeaderElection.Candidate(settings.namespace(), driverName, nodeId);
+    List<Reconciler> all = new ArrayList<>(nodeReconcilers());
+    all.add(new LeaderElection(api, candidate, this::leaderReconcilers, System::nanoTime));
+    return Reconcilers.start(all, () -> true);
+  }
+
+  private List<Reconciler> nodeReconcilers() {
+    return List.of();
+  }
+
+  private List<Reconciler> leaderReconcilers() {
+    KubernetesApi api = settings.api();
+    List<Reconciler> all = new ArrayList<>();
+    if (settings.managesStorage()) {
+      all.add(WorkQueue.start(api, new Provisioner(api, driverName, volumes)));
+      all.add(WorkQueue.start(api, new Resizer(api, driverName, volumes)));
+      all.add(WorkQueue.start(api, new Reclaimer(api, driverName, volumes)));
+    }
+    return all;
+  }
+}

@@ -1,0 +1,51 @@
+package dev.trivet.plugin;
+
+import dev.trivet.client.Volumes;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.keeper.DriverPaths;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** A socket that serves only the takeover call, for a driver without Docker's plugin socket. */
+public final class ControlSocket implements AutoCloseable {
+  private final PluginSocket socket;
+
+  private ControlSocket(PluginSocket socket) {
+    this.socket = socket;
+  }
+
+  /** Returns once the driver that serves the socket, if any, has handed over its mounts. */
+  public static void takeOver(Path path, Volumes volumes) {
+    Predecessor.displace(path, true, volumes);
+  }
+
+  /**
+   * Begins to serve.
+   *
+   * @param handOver leaves the mounts to the caller and calls {@link #stopListening}, or throws
+   */
+  public static ControlSocket serve(Path path, Runnable handOver) throws IOException {
+    return new ControlSocket(
+        PluginSocket.serve(
+            path,
+            (call, request) -> {
+              try {
+                return call.equals(DriverPaths.YIELD_CALL)
+                    ? VolumeDriver.yieldTo(request, handOver)
+                    : null;
+              } catch (TrivetException e) {
+                return VolumeDriver.error(String.valueOf(e.getMessage()));
+              }
+            }));
+  }
+
+  /** Frees the path for the next driver. */
+  public void stopListening() {
+    socket.stopListening();
+  }
+
+  @Override
+  public void close() {
+    socket.close();
+  }
+}
