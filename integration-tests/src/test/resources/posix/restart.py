@@ -133,5 +133,21 @@ def crashes():
             assert error.errno in (errno.ENOTCONN, errno.ECONNABORTED), error
 
 
+def bypassed():
+    """Another mount overwrites one open file and removes the other while the driver is away."""
+    changed = os.open("changed", os.O_RDWR)
+    removed = os.open("removed", os.O_RDONLY)
+    assert os.pread(changed, 9, 0) == b"\1"
+    os.fsync(changed)
+
+    request("crash")
+    assert not os.path.exists("removed")
+    assert os.pread(removed, 9, 0) == b"\2"
+    with open("changed", "rb") as again:
+        assert again.read() == b"\3"
+    os.pwrite(changed, b"\4", 1)
+    os.close(changed)
+
+
 os.chdir(sys.argv[2])
-{"planned": planned, "crashes": crashes}[sys.argv[1]]()
+{"planned": planned, "crashes": crashes, "bypassed": bypassed}[sys.argv[1]]()

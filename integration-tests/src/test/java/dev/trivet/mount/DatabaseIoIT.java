@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
@@ -136,7 +137,7 @@ final class DatabaseIoIT {
         Files.readAllLines(directory.resolve("done_clat.1.log")).stream()
             .map(line -> Long.valueOf(line.split(", ", -1)[4]))
             .toList();
-    await().atMost(LIMIT).until(() -> client.volumes().get("fio").getSessionId() == 0);
+    await().atMost(LIMIT).until(() -> MountStates.isAnyLapsed(client.volumes().get("fio")));
 
     try (MountProcess mount = mount("fio")) {
       mount.awaitMounted();
@@ -178,7 +179,7 @@ final class DatabaseIoIT {
       mount.awaitMounted();
       succeed(run("python3", "-c", program, volume.toString(), Long.toString(mount.pid())));
     }
-    await().atMost(LIMIT).until(() -> client.volumes().get("ordered").getSessionId() == 0);
+    await().atMost(LIMIT).until(() -> MountStates.isAnyLapsed(client.volumes().get("ordered")));
 
     try (MountProcess mount = mount("ordered")) {
       mount.awaitMounted();

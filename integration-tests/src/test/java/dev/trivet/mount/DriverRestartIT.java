@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -147,6 +148,35 @@ final class DriverRestartIT {
       assertThat(mountpoint(volume).resolve("log")).hasContent("first second");
       assertThat(call("Unmount", volume)).contains(SUCCESS);
     }
+  }
+
+  @Test
+  void aSharedMountGoesOnAfterACrashAlthoughAWriterHasStoppedWaitingForIt() throws Exception {
+    String volume = node.newSharedVolume(0);
+    try (SharingMount writer = new SharingMount(node, volume)) {
+      writer.put("changed", new byte[] {1});
+      writer.put("removed", new byte[] {2});
+      assertThat(call("Mount", volume)).contains(SUCCESS);
+      Container container = run("bypassed", volume);
+      container.expect("crash");
+      driver.destroyForcibly().waitFor();
+
+      CompletableFuture<Void> changes =
+          InProcessMounts.inBackground(
+              () -> {
+                writer.put("changed", new byte[] {3});
+                writer.run(files -> files.unlink(SharingMount.ROOT, TestMount.name("removed")));
+              });
+      node.expireUntil(changes::isDone);
+      changes.get();
+      driver = startServing();
+      awaitState(volume, "mounted");
+
+      container.proceed();
+      container.finish();
+      assertThat(writer.content("changed")).containsExactly(3, 4);
+    }
+    assertThat(call("Unmount", volume)).contains(SUCCESS);
   }
 
   @Test

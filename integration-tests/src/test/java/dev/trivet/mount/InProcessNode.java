@@ -14,9 +14,13 @@ import dev.trivet.extents.Sweeper;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.VolumeView;
+import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.store.ReadView;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -103,6 +107,28 @@ final class InProcessNode implements AutoCloseable {
   /** Ends expired sessions and sweeps, as a leader's duties would, until a condition holds. */
   void expireUntil(BooleanSupplier condition) {
     cluster.removeHistoryUntil(condition, Duration.ofMinutes(2));
+  }
+
+  /** Moves the log's time forward. */
+  void skip(Duration time) {
+    node.replica.clock().catchUp(node.replica.clock().millis() + time.toMillis());
+  }
+
+  /** Whether the log has every mount's acknowledgement of all changes of a shared volume. */
+  boolean isAcknowledged(String volume) {
+    try (ReadView view = node.store.view()) {
+      VolumeMounts mounts =
+          ChangeFeeds.mounts(view, VolumeView.requireVolume(view, volume).getId());
+      return mounts.getTrimmed() == mounts.getPosition();
+    }
+  }
+
+  /** Whether a session exists and has not lapsed. */
+  boolean holdsLease(long sessionId) {
+    try (ReadView view = node.store.view()) {
+      SessionRecord session = VolumeQueries.session(view, sessionId);
+      return session != null && session.getLease().getLapsedMillis() == 0;
+    }
   }
 
   /** Runs one step of a cleaner that moves all that it can. Thread-safe. */

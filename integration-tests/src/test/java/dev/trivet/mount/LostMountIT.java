@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.api.CloseSessionRequest;
+import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -149,6 +151,42 @@ final class LostMountIT extends MountedVolumes {
   }
 
   @Test
+  void aMountThatIsPausedBeyondItsLeaseGoesOnIfNothingNeededItsVolume() throws Exception {
+    Path file = directory.resolve("file");
+    Process paused = mountInAnotherProcess();
+    try (Shell shell = new Shell();
+        FileChannel channel = FileChannel.open(file, CREATE, WRITE)) {
+      // So many fsyncs open a journal, which the clone must close without the mount.
+      for (int i = 0; i < 50; i++) {
+        int _ = channel.write(ByteBuffer.allocate(1));
+        channel.force(true);
+      }
+      shell.run("kill -STOP " + paused.pid());
+      try {
+        await().until(() -> MountStates.isAnyLapsed(client.volumes().get(volume)));
+        CreateVolumeRequest clone =
+            CreateVolumeRequest.newBuilder().setName(volume + "-clone").setFrom(volume).build();
+        assertThat(client.volumes().create(clone).getUsedBytes()).isEqualTo(50);
+        assertThat(MountStates.holders(client.volumes().get(volume)))
+            .singleElement()
+            .asString()
+            .contains("(lapsed at ");
+      } finally {
+        shell.run("kill -CONT " + paused.pid());
+      }
+
+      int _ = channel.write(ByteBuffer.allocate(1));
+      channel.force(true);
+
+      assertThat(MountStates.isAnyLapsed(client.volumes().get(volume))).isFalse();
+      await().until(() -> client.volumes().get(volume).getUsedBytes() == 51);
+    } finally {
+      paused.destroy();
+      paused.waitFor();
+    }
+  }
+
+  @Test
   void aMountEndsThoughAContainerThatHasACopyOfItGoesOn() throws Exception {
     VolumeMount mount = mount();
     copyToContainer();
@@ -233,11 +271,11 @@ final class LostMountIT extends MountedVolumes {
         user.destroyForcibly();
       }
       cluster.awaitReady(READY);
-      // A leader that resumes may find the short session expired.
       await()
           .atMost(60, TimeUnit.SECONDS)
           .ignoreExceptions()
-          .until(() -> mount.isFenced() || client.volumes().get(volume).getUsedBytes() == 80);
+          .until(() -> client.volumes().get(volume).getUsedBytes() == 80);
+      assertThat(mount.isFenced()).isFalse();
     }
   }
 

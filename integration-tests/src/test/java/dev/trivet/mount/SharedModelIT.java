@@ -6,15 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.SharingProgram.Pause;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.proto.api.ClusterSpace;
+import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.VolumeChange;
+import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -64,6 +68,75 @@ final class SharedModelIT {
       runs.forEach(CompletableFuture::join);
     }
     assertThat(node.cleanerCommands()).isPositive();
+  }
+
+  @Test
+  void aPausedMountLosesItsSessionOnlyAfterItsLeaseAndToACompetitor() throws IOException {
+    for (long seed = 1; seed <= PROGRAMS / AT_ONCE; seed++) {
+      runPauses(seed, each -> each, STEPS / 15, List.of(Pause.values()));
+    }
+  }
+
+  /** The planted bug: a mount believes that its lease is twice as long as it is. */
+  @Test
+  void anOverlongLeaseIsFound() {
+    UnaryOperator<Object> bug =
+        response -> {
+          if (!(response instanceof SessionResponse granted)) {
+            return response;
+          }
+          SessionResponse.Builder changed = granted.toBuilder();
+          changed
+              .getSessionBuilder()
+              .getLeaseBuilder()
+              .setMillis(2 * granted.getSession().getLease().getMillis());
+          return changed.build();
+        };
+
+    assertThatThrownBy(() -> runPauses(1, bug, 0, List.of(Pause.LONG)))
+        .rootCause()
+        .hasMessageContaining(SharingProgram.SERVES_LAPSED);
+  }
+
+  /** The planted bug: a change counts as acknowledged as soon as it is committed. */
+  @Test
+  void anEarlyAcknowledgementIsFound() {
+    UnaryOperator<Object> bug =
+        response ->
+            response instanceof ChangeFeed feed
+                ? feed.toBuilder()
+                    .setStatus(feed.getStatus().toBuilder().setSeenByOthers(feed.getPosition()))
+                    .build()
+                : response;
+    // On a slow machine, a write that does not wait may still take as long as one pause.
+    List<Pause> pauses = Collections.nCopies(20, Pause.SHORT_WITH_WRITE);
+
+    assertThatThrownBy(() -> runPauses(1, bug, 0, pauses))
+        .rootCause()
+        .message()
+        .containsAnyOf(SharingProgram.DID_NOT_WAIT, SharingProgram.OUTDATED);
+  }
+
+  /** Uses a node of its own, because it moves the clock. */
+  private static void runPauses(
+      long seed, UnaryOperator<Object> bug, int stepsBetween, List<Pause> pauses)
+      throws IOException {
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    try (InProcessNode own = new InProcessNode();
+        SharingProgram program = new SharingProgram(random, own, own.newSharedVolume(0), bug)) {
+      own.expireUntil(() -> true);
+      for (Pause pause : pauses) {
+        try {
+          for (int step = 0; step < stepsBetween; step++) {
+            program.step();
+          }
+          program.pause(pause);
+        } catch (AssertionError | RuntimeException e) {
+          throw new AssertionError("seed " + seed + ", pause " + pause, e);
+        }
+      }
+      program.finish();
+    }
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.mount.shared.SharedMount;
 import dev.trivet.proto.api.CloseSessionRequest;
+import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** A mount of a shared volume on a real session, called the way the kernel would call it. */
 final class SharingMount implements AutoCloseable {
   static final long ROOT = FileTypes.ROOT;
-  private static final Duration TIME_TO_LIVE = Duration.ofMinutes(10);
+  static final Duration TIME_TO_LIVE = Duration.ofMinutes(10);
   private static final int O_RDWR = 2;
   private static final int O_EXCL = 0200;
   private static final int O_TRUNC = 01000;
@@ -36,7 +37,7 @@ final class SharingMount implements AutoCloseable {
   final FaultyChannel channel;
   final SharedMount shared;
   private final InProcessNode node;
-  private final VolumeSession session;
+  final VolumeSession session;
   private final AtomicLong skippedNanos = new AtomicLong();
 
   SharingMount(InProcessNode node, String volume) {
@@ -44,10 +45,18 @@ final class SharingMount implements AutoCloseable {
   }
 
   SharingMount(InProcessNode node, String volume, FaultyChannel channel, long cacheBytes) {
+    this(node, VolumeSession.request(volume, "test", TIME_TO_LIVE), channel, cacheBytes);
+  }
+
+  SharingMount(
+      InProcessNode node,
+      OpenSessionRequest.Builder request,
+      FaultyChannel channel,
+      long cacheBytes) {
     this.node = node;
     this.channel = channel;
     LongSupplier clock = () -> System.nanoTime() + skippedNanos.get();
-    session = VolumeSession.openOrJoin(channel.withFrames(), volume, "test", TIME_TO_LIVE, clock);
+    session = VolumeSession.open(channel.withFrames(), request.setCanShare(true), clock);
     shared = SharingSession.join(session, TestMount.settings(cacheBytes, TestMount.NEVER));
   }
 
@@ -154,9 +163,18 @@ final class SharingMount implements AutoCloseable {
     }
   }
 
+  /** Moves the session's clock forward. */
+  void skip(Duration time) {
+    skippedNanos.addAndGet(time.toNanos());
+  }
+
+  boolean holdsLease() {
+    return node.holdsLease(session.calls().sessionId());
+  }
+
   /** Lets the session's time run out: first by the mount's clock, and then on the cluster. */
   void expire() {
-    skippedNanos.addAndGet(TIME_TO_LIVE.toNanos());
+    skip(TIME_TO_LIVE);
     var _ =
         VolumesGrpc.newBlockingStub(node.client().channel())
             .closeSession(

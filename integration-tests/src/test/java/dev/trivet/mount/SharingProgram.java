@@ -4,7 +4,7 @@ import static dev.trivet.mount.TestMount.ROOT;
 import static dev.trivet.mount.TestMount.name;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
@@ -13,6 +13,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.mount.shared.SharedLocks;
+import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.Rename;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -40,6 +42,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharingProgram implements AutoCloseable {
   static final String OUTDATED = "a mount shows outdated data";
+
+  static final String DID_NOT_WAIT =
+      "a write did not wait for a mount that may still serve its cache";
+  static final String SERVES_LAPSED = "a mount serves its cache after its lease has run out";
+
+  /** Long enough that only skipped time lets it run out. */
+  private static final Duration LEASE = Duration.ofSeconds(50);
+
+  /** How long a mount is cut off, and what another mount does meanwhile. */
+  enum Pause {
+    SHORT,
+    SHORT_WITH_WRITE,
+    LONG,
+    LONG_WITH_WRITE,
+    LONG_THEN_WRITE,
+    LONG_THEN_LOCK
+  }
 
   private static final int MOUNTS = 3;
   private static final List<String> NAMES = List.of("a", "b", "c", "d", "e");
@@ -139,7 +158,10 @@ final class SharingProgram implements AutoCloseable {
     if (mounts.size() == 1 && mounts.getFirst().shared.isAlone() && !handles.isEmpty()) {
       write(pick(handles));
     }
-    mounts.add(new SharingMount(node, volume, channel, random.nextInt(4) == 0 ? 2000 : 1 << 20));
+    OpenSessionRequest.Builder request =
+        VolumeSession.request(volume, "test", SharingMount.TIME_TO_LIVE);
+    request.getLeaseBuilder().setMillis(LEASE.toMillis());
+    mounts.add(new SharingMount(node, request, channel, random.nextInt(4) == 0 ? 2000 : 1 << 20));
   }
 
   private static @Nullable ErrorCode delay(boolean isDelayed) {
@@ -200,7 +222,7 @@ final class SharingProgram implements AutoCloseable {
     // Several handles on one file make locks conflict.
     for (SharingMount each : random.nextBoolean() ? mounts : List.of(mount)) {
       if (file != null && handles.size() < 6) {
-        handles.add(new Handle(each, each.open(name), file, ++owners));
+        var _ = newHandle(each, name);
       }
     }
   }
@@ -313,9 +335,7 @@ final class SharingProgram implements AutoCloseable {
     CompletableFuture<Void> put = InProcessMounts.inBackground(() -> writer.put(name, content));
     boolean isLost = random.nextBoolean();
     try {
-      assertThatThrownBy(() -> put.get(100, TimeUnit.MILLISECONDS))
-          .as("a write did not wait for a mount that may still serve its cache")
-          .isInstanceOf(TimeoutException.class);
+      assertWaits(put);
       if (isLost) {
         victim.expire();
         put.join();
@@ -327,10 +347,111 @@ final class SharingProgram implements AutoCloseable {
     put.join();
     files.computeIfAbsent(name, _ -> new File()).content = content;
     if (isLost) {
-      InProcessMounts.assertFails(ErrorCode.SESSION_EXPIRED, () -> victim.lookup(name));
-      InProcessMounts.assertFails(ErrorCode.SESSION_EXPIRED, () -> victim.put("late", content));
-      remove(victim);
+      removeFenced(victim);
     }
+  }
+
+  /** Cuts a mount off while time is skipped. No other program may use the node. */
+  void pause(Pause pause) {
+    while (mounts.size() < 2) {
+      mount();
+    }
+    SharingMount victim = pick(mounts);
+    SharingMount other = pick(mounts.stream().filter(each -> each != victim).toList());
+    String name = pick(NAMES);
+    unlink(victim, name);
+    put(victim, name);
+    Handle holder = newHandle(victim, name);
+    check(other);
+    Handle rival = newHandle(other, name);
+    assertThat(setLock(holder, 0, 0, 2)).isTrue();
+    check(victim);
+    await().until(() -> node.isAcknowledged(volume));
+    await().until(victim.session::renewNow);
+
+    Function<String, @Nullable ErrorCode> healthy = victim.channel.rejection;
+    victim.channel.rejection = _ -> ErrorCode.UNREACHABLE;
+    CompletableFuture<Void> write = CompletableFuture.completedFuture(null);
+    try {
+      boolean writes = pause == Pause.SHORT_WITH_WRITE || pause == Pause.LONG_WITH_WRITE;
+      if (writes) {
+        write = InProcessMounts.inBackground(() -> put(other, name));
+      }
+      skipWithout(victim, 3);
+      assertThat(victim.holdsLease()).as("the lease lasts").isTrue();
+      if (writes) {
+        assertWaits(write);
+      }
+      if (pause != Pause.SHORT && pause != Pause.SHORT_WITH_WRITE) {
+        skipBeyondLease(victim);
+        write.join();
+        check(other);
+      }
+      if (pause == Pause.LONG_THEN_WRITE) {
+        put(other, name);
+      } else if (pause == Pause.LONG_THEN_LOCK) {
+        handles.remove(holder);
+        assertThat(setLock(rival, 0, 0, 2)).isTrue();
+      }
+    } finally {
+      victim.channel.rejection = healthy;
+    }
+    write.join();
+
+    switch (pause) {
+      case SHORT, SHORT_WITH_WRITE, LONG -> {
+        await().until(() -> victim.session.renewNow() || victim.session.isOver());
+        assertThat(setLock(rival, 0, 0, 2)).as("the paused mount has lost its lock").isFalse();
+        close(holder);
+        put(victim, name);
+      }
+      case LONG_WITH_WRITE, LONG_THEN_WRITE, LONG_THEN_LOCK -> {
+        assertThat(victim.session.renewNow()).as("a fenced mount was renewed").isFalse();
+        removeFenced(victim);
+      }
+    }
+    close(rival);
+    mounts.forEach(this::check);
+  }
+
+  private Handle newHandle(SharingMount mount, String name) {
+    assertThat(mount.lookup(name)).as(OUTDATED).isNotNull();
+    handles.add(
+        new Handle(mount, mount.open(name), Objects.requireNonNull(files.get(name)), ++owners));
+    return handles.getLast();
+  }
+
+  private void skipBeyondLease(SharingMount victim) {
+    for (int fifths = 0; victim.holdsLease(); fifths++) {
+      assertThat(fifths).as("the lease runs out").isLessThan(10);
+      skipWithout(victim, 1);
+    }
+    assertThat(victim.session.isCertain()).as(SERVES_LAPSED).isFalse();
+    skipWithout(victim, 2);
+  }
+
+  /** Skips fifths of the lease on all clocks. After each, the other mounts renew. */
+  private void skipWithout(SharingMount victim, int fifths) {
+    for (int i = 0; i < fifths; i++) {
+      mounts.forEach(each -> each.skip(LEASE.dividedBy(5)));
+      node.skip(LEASE.dividedBy(5));
+      for (SharingMount each : mounts) {
+        await().pollDelay(Duration.ZERO).until(() -> each == victim || each.session.renewNow());
+      }
+      node.expireUntil(() -> true);
+    }
+  }
+
+  private static void assertWaits(CompletableFuture<Void> write) {
+    assertThat(catchThrowable(() -> write.get(100, TimeUnit.MILLISECONDS)))
+        .as(DID_NOT_WAIT)
+        .isInstanceOf(TimeoutException.class);
+  }
+
+  private void removeFenced(SharingMount victim) {
+    InProcessMounts.assertFails(ErrorCode.SESSION_EXPIRED, () -> victim.lookup("a"));
+    InProcessMounts.assertFails(ErrorCode.SESSION_EXPIRED, () -> victim.put("late", new byte[1]));
+    remove(victim);
   }
 
   /** Kills all other mounts, with the locks and unlinked files that they hold. */

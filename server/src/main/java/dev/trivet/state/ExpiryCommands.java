@@ -46,7 +46,7 @@ final class ExpiryCommands {
       switch (due.kind()) {
         // Only older versions put leases in this index.
         case LEASE -> DueTable.remove(context, DueTable.Kind.LEASE, due.id(), due.expiryMillis());
-        case SESSION -> SessionCommands.expire(context, due.id());
+        case SESSION -> SessionCommands.handleDue(context, due.id());
         case TRASHED_VOLUME -> Trash.expire(context, due.id());
         case SNAPSHOT_SCHEDULE -> SnapshotSchedules.run(context, due.id());
         case TOKEN -> AuthTokens.expire(context, due.id());

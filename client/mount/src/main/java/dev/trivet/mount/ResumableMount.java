@@ -90,7 +90,8 @@ public final class ResumableMount {
     this.epoch = file.epoch();
     this.sessionId = file.sessionId();
     this.mountedMillis = file.mountedMillis();
-    tracker.watch(mount.fileSystem()::isCommitted);
+    // A fenced mount drops its changes, and its session may still exist for a successor.
+    tracker.watch(() -> mount.fileSystem().isCommitted() && !mount.isFenced());
     tracker.markIfClean();
     mount.whileMounted(tracker::markIfClean);
   }
@@ -105,7 +106,7 @@ public final class ResumableMount {
       MountOptions options)
       throws IOException {
     place.forget();
-    VolumeSession session = VolumeMount.attach(client, volume, holder);
+    VolumeSession session = VolumeMount.attachResumable(client, volume, holder);
     ResumeFile file = null;
     try {
       long sessionId = session.calls().sessionId();
@@ -131,7 +132,7 @@ public final class ResumableMount {
    *
    * @param queue from {@link #duplicateQueue}, if the mount was suspended
    * @throws IOException if it cannot be resumed; its session has then been closed
-   * @throws TrivetException SESSION_EXPIRED if it comes too late
+   * @throws TrivetException SESSION_EXPIRED if the session has ended meanwhile
    */
   public static ResumableMount resume(
       TrivetClient client,
@@ -293,7 +294,8 @@ public final class ResumableMount {
   }
 
   /**
-   * Leaves a paused mount to a successor, which has the session's full time to live to resume it.
+   * Leaves a paused mount to a successor. No competitor gets the volume for the session's full time
+   * to live.
    *
    * @throws IOException if the state could not be saved; this process has left all the same
    */

@@ -15,6 +15,7 @@ import dev.trivet.mount.kernel.SimulatedKernel;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
+import dev.trivet.proto.api.OpenSessionRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,10 +30,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class VolumeMount implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeMount.class);
-
-  /** The default TTL of a mount's session. The system property is for tests. */
-  private static final Duration TIME_TO_LIVE =
-      Duration.ofSeconds(Integer.getInteger("trivet.session-seconds", 15));
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
@@ -72,7 +69,7 @@ public final class VolumeMount implements AutoCloseable {
    */
   public static VolumeMount open(
       TrivetClient client, String volume, Path mountpoint, String holder) {
-    return open(client, volume, mountpoint, holder, TIME_TO_LIVE);
+    return open(client, volume, mountpoint, holder, VolumeSession.TIME_TO_LIVE);
   }
 
   /**
@@ -101,20 +98,26 @@ public final class VolumeMount implements AutoCloseable {
   static VolumeMount open(
       TrivetClient client, String volume, Path mountpoint, String holder, Duration timeToLive) {
     prepare(mountpoint);
-    VolumeSession session = attach(client, volume, holder, timeToLive);
+    VolumeSession session = attach(client, VolumeSession.request(volume, holder, timeToLive));
     return open(
         mountpoint, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, RequestObserver.NONE);
   }
 
-  static VolumeSession attach(TrivetClient client, String volume, String holder) {
-    return attach(client, volume, holder, TIME_TO_LIVE);
+  /** Opens a session that another process can resume. */
+  static VolumeSession attachResumable(TrivetClient client, String volume, String holder) {
+    OpenSessionRequest.Builder request =
+        VolumeSession.request(volume, holder, VolumeSession.TIME_TO_LIVE);
+    request.getLeaseBuilder().setIsResumable(true);
+    return attach(client, request);
   }
 
-  private static VolumeSession attach(
-      TrivetClient client, String volume, String holder, Duration timeToLive) {
+  static VolumeSession attach(TrivetClient client, String volume, String holder) {
+    return attach(client, VolumeSession.request(volume, holder, VolumeSession.TIME_TO_LIVE));
+  }
+
+  private static VolumeSession attach(TrivetClient client, OpenSessionRequest.Builder request) {
     try {
-      return VolumeSession.openOrJoin(
-          client.channel(), volume, holder, timeToLive, BootClock::nanoTime);
+      return VolumeSession.open(client.channel(), request.setCanShare(true), BootClock::nanoTime);
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.VOLUME_IN_USE) {
         throw e;

@@ -11,6 +11,7 @@ import dev.trivet.mount.journal.SyncCounts;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
+import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
 import io.grpc.Channel;
 import java.nio.ByteBuffer;
@@ -26,6 +27,15 @@ final class VolumeSession extends ClientSession {
   /** How much earlier the session expires here than on the cluster: the kernel's cache time. */
   static final Duration MARGIN = Duration.ofSeconds(FileSystem.CACHE_SECONDS);
 
+  /**
+   * How long a mount keeps its volume from competitors during a handover, after an outage, and on a
+   * cluster without leases. The system property is for tests.
+   */
+  static final Duration TIME_TO_LIVE =
+      Duration.ofSeconds(Integer.getInteger("trivet.session-seconds", 15));
+
+  private static final Duration SHORTEST_LEASE = Duration.ofSeconds(5);
+
   private final DataPath data;
   private final @Nullable FrameClient frames;
   private final SyncCounts syncs = new SyncCounts();
@@ -40,31 +50,42 @@ final class VolumeSession extends ClientSession {
   /** Attaches to a volume for exclusive use, even if it is shared. */
   static VolumeSession open(
       Channel channel, String volume, String holder, Duration timeToLive, LongSupplier nanoTime) {
-    return open(channel, SessionGrant.request(volume, holder, timeToLive), nanoTime);
+    return open(channel, request(volume, holder, timeToLive), nanoTime);
   }
 
   /** As {@link #open}, but joins the other mounts if the volume is shared. */
   static VolumeSession openOrJoin(
       Channel channel, String volume, String holder, Duration timeToLive, LongSupplier nanoTime) {
-    return open(
-        channel, SessionGrant.request(volume, holder, timeToLive).setCanShare(true), nanoTime);
+    return open(channel, request(volume, holder, timeToLive).setCanShare(true), nanoTime);
   }
 
-  private static VolumeSession open(
+  static VolumeSession open(
       Channel channel, OpenSessionRequest.Builder request, LongSupplier nanoTime) {
     Duration limit = MARGIN.plusMillis(request.getTtlMillis());
     return start(channel, SessionGrant.open(channel, request.build(), limit, nanoTime), nanoTime);
   }
 
+  /** Starts the request for a session with a lease. An older cluster grants the TTL instead. */
+  static OpenSessionRequest.Builder request(String volume, String holder, Duration timeToLive) {
+    return SessionGrant.request(volume, holder, timeToLive).setLease(lease(timeToLive));
+  }
+
+  private static LeaseTerms.Builder lease(Duration timeToLive) {
+    long millis = Math.max(timeToLive.toMillis() / 3, SHORTEST_LEASE.toMillis());
+    return LeaseTerms.newBuilder().setMillis(Math.min(millis, timeToLive.toMillis()));
+  }
+
   /**
    * Continues the session of another process, as {@link SessionGrant#resume}.
    *
-   * @param lastMutation at least the number of that process's last mutation
+   * @param lastMutation at least the number of that process's last mutation, and higher for each
+   *     process
    */
   static VolumeSession resume(
       Channel channel, long sessionId, long lastMutation, LongSupplier nanoTime) {
+    LeaseTerms terms = lease(TIME_TO_LIVE).setIsResumable(true).setResumption(lastMutation).build();
     VolumeSession session =
-        start(channel, SessionGrant.resume(channel, sessionId, nanoTime), nanoTime);
+        start(channel, SessionGrant.resume(channel, sessionId, terms, nanoTime), nanoTime);
     session.calls().continueAfter(lastMutation);
     return session;
   }

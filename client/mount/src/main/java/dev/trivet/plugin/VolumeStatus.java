@@ -3,6 +3,7 @@ package dev.trivet.plugin;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.client.Durabilities;
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.DriverMountOptions;
 import dev.trivet.proto.log.VolumeRecord;
@@ -28,16 +29,23 @@ public final class VolumeStatus {
 
   static Map<String, String> of(VolumeRecord volume) {
     List<String> holders =
-        volume.getHoldersCount() > 0 ? volume.getHoldersList() : List.of(volume.getMountedBy());
+        volume.getHoldersCount() > 0 ? MountStates.holders(volume) : List.of(volume.getMountedBy());
     return Map.ofEntries(
         Map.entry("used_bytes", Long.toString(volume.getUsedBytes())),
         Map.entry(QUOTA, Long.toString(volume.getQuotaBytes())),
-        Map.entry("mounted", volume.getSessionId() == 0 ? "nowhere" : "on a server"),
+        Map.entry("mounted", mounted(volume)),
         Map.entry("holders", String.join("; ", holders)),
         Map.entry(DURABILITY, Durabilities.nameOf(volume.getDurability())),
         Map.entry(SHARED, String.valueOf(volume.getShared())),
         Map.entry(READ_ONLY, String.valueOf(volume.getDriverMountOptions().getReadOnly())),
         Map.entry(SUID, String.valueOf(volume.getDriverMountOptions().getSuid())));
+  }
+
+  private static String mounted(VolumeRecord volume) {
+    if (volume.getSessionId() == 0) {
+      return "nowhere";
+    }
+    return MountStates.isAnyLapsed(volume) ? "lapsed" : "on a server";
   }
 
   /**

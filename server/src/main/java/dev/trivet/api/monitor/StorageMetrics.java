@@ -5,6 +5,7 @@ import dev.trivet.api.metrics.Traffic;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -28,11 +29,12 @@ final class StorageMetrics {
 
   /** Adds the metrics, naming at most so many volumes and as many buckets. */
   void addTo(MetricsPage page, Rows rows, int nameLimit) {
-    addVolumes(page, VolumeQueries.volumes(rows), nameLimit);
+    addVolumes(page, rows, nameLimit);
     addBuckets(page, ObjectQueries.buckets(rows, MAX_BUCKETS), nameLimit);
   }
 
-  private void addVolumes(MetricsPage page, List<VolumeRecord> all, int nameLimit) {
+  private void addVolumes(MetricsPage page, Rows rows, int nameLimit) {
+    List<VolumeRecord> all = VolumeQueries.volumes(rows);
     page.gauge("trivet_volumes", "Volumes, without those in the trash.", all.size());
     page.gauge(
         "trivet_volumes_used_bytes",
@@ -51,10 +53,10 @@ final class StorageMetrics {
     all.stream()
         .sorted(Comparator.comparingLong(VolumeRecord::getId))
         .limit(nameLimit)
-        .forEach(volume -> addVolume(page, volume));
+        .forEach(volume -> addVolume(page, rows, volume));
   }
 
-  private void addVolume(MetricsPage page, VolumeRecord volume) {
+  private void addVolume(MetricsPage page, Rows rows, VolumeRecord volume) {
     String[] name = {"volume", volume.getName()};
     page.gauge(
         "trivet_volume_used_bytes",
@@ -63,7 +65,14 @@ final class StorageMetrics {
         name);
     page.gauge("trivet_volume_quota_bytes", "The quota, or 0.", volume.getQuotaBytes(), name);
     page.gauge("trivet_volume_inodes", "Files and directories.", volume.getInodeCount(), name);
-    page.gauge("trivet_volume_mounted", "1 while mounted.", volume.getSessionId() != 0, name);
+    List<SessionRecord> mounts = VolumeQueries.mounts(rows, volume);
+    long lapsed = mounts.stream().filter(each -> each.getLease().getLapsedMillis() != 0).count();
+    page.gauge(
+        "trivet_volume_mounted",
+        "1 while it has a mount that has not lapsed.",
+        mounts.size() > lapsed,
+        name);
+    page.gauge("trivet_volume_lapsed_mounts", "Mounts whose lease has run out.", lapsed, name);
     Traffic traffic = requests.volumes().byName().get(volume.getName());
     if (traffic != null) {
       traffic.totals().addTo(page, "trivet_volume_", name);

@@ -42,6 +42,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.DescribeSession;
+import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.MutateResult;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
@@ -225,13 +226,21 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     VolumeRecord.Builder described = volume.toBuilder();
     List<SessionRecord> mounts = VolumeQueries.mounts(rows, volume);
     mounts.forEach(each -> described.addHolders(each.getHolder()));
-    if (mounts.stream().anyMatch(each -> each.getWorkloadsCount() > 0)) {
-      mounts.forEach(each -> described.addMountsBuilder().addAllWorkloads(each.getWorkloadsList()));
+    List<MountDescription> descriptions = mounts.stream().map(VolumesService::describe).toList();
+    if (!descriptions.stream().allMatch(MountDescription.getDefaultInstance()::equals)) {
+      described.addAllMounts(descriptions);
     }
     if (described.getHoldersCount() > 0) {
       described.setMountedBy(described.getHolders(0));
     }
     return withoutSessionId(described.build());
+  }
+
+  private static MountDescription describe(SessionRecord session) {
+    return MountDescription.newBuilder()
+        .addAllWorkloads(session.getWorkloadsList())
+        .setLapsedMillis(session.getLease().getLapsedMillis())
+        .build();
   }
 
   private static VolumeResponse volume(Outcome outcome) {
@@ -250,29 +259,32 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     while (id == 0) {
       id = random.nextLong();
     }
-    commit(
-        observer,
-        Command.newBuilder()
-            .setOpenSession(
-                OpenSession.newBuilder()
-                    .setVolume(request.getVolume())
-                    .setHolder(request.getHolder())
-                    .setTtlMillis(request.getTtlMillis())
-                    .setCanShare(
-                        request.getCanShare()
-                            && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE)
-                    .setSessionId(id)),
-        this::session);
+    OpenSession.Builder open =
+        OpenSession.newBuilder()
+            .setVolume(request.getVolume())
+            .setHolder(request.getHolder())
+            .setTtlMillis(request.getTtlMillis())
+            .setCanShare(
+                request.getCanShare() && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE)
+            .setSessionId(id);
+    if (request.hasLease() && grantsLeases()) {
+      open.setLease(request.getLease());
+    }
+    commit(observer, Command.newBuilder().setOpenSession(open), this::session);
   }
 
   @Override
   public void renewSession(RenewSessionRequest request, StreamObserver<SessionResponse> observer) {
     space.refresh();
-    commit(
-        observer,
-        Command.newBuilder()
-            .setRenewSession(RenewSession.newBuilder().setSessionId(request.getSessionId())),
-        this::session);
+    RenewSession.Builder renew = RenewSession.newBuilder().setSessionId(request.getSessionId());
+    if (request.hasLease() && grantsLeases()) {
+      renew.setLease(request.getLease());
+    }
+    commit(observer, Command.newBuilder().setRenewSession(renew), this::session);
+  }
+
+  private boolean grantsLeases() {
+    return featureLevel.getAsInt() >= FeatureLevel.SHORT_LEASES;
   }
 
   @Override

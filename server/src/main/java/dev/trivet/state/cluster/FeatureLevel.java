@@ -53,6 +53,9 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
+      return SHORT_LEASES;
+    }
     if (usesSnapshots(command)) {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }

@@ -26,6 +26,9 @@ public final class MountUpdates {
     try {
       SessionRecord session = SessionCommands.requireLive(context, command.getSessionId());
       ChangeFeeds.requireShared(session);
+      if (command.hasLocks()) {
+        SharedCompetitors.beforeLocking(context, session, command.getLocks());
+      }
       MountTable mounts = new MountTable(context, session.getVolumeId());
       acknowledge(mounts, command);
       MountUpdateResult result =

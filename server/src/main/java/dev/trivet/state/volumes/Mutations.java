@@ -59,6 +59,18 @@ public final class Mutations {
 
     MountTable mounts =
         session.getIsShared() ? new MountTable(context, session.getVolumeId()) : null;
+    Outcome outcome = applyOnce(context, session, mounts, command);
+    if (mounts != null && !mounts.lapsedBeside(session.getSessionId()).isEmpty()) {
+      SharedCompetitors.unblock(context, session);
+    }
+    return outcome;
+  }
+
+  private static Outcome applyOnce(
+      EntryContext context,
+      SessionRecord session,
+      @Nullable MountTable mounts,
+      MutateVolume command) {
     if (command.getSequence() == 0) {
       return isThrottled(mounts)
           ? THROTTLED

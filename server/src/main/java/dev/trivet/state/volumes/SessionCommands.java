@@ -22,11 +22,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sessions, which record the mounts of a volume and expire by log time.
+ * Sessions, which record the mounts of a volume. One with a lease lapses when that runs out, and
+ * ends when a competitor needs the volume. One without ends after its TTL. See {@link
+ * SessionLeases}.
  *
  * <p>Invariants: a volume has one exclusive session, or only shared ones, which its {@link
- * MountTable} lists; its row names the oldest; each session has one row in the expiry index, at its
- * expiry, unless it is ending: then it only waits for its journal to be closed.
+ * MountTable} lists; its row names the oldest; each session has one row in the expiry index, unless
+ * it is ending: then it only waits for its journal to be closed.
  */
 public final class SessionCommands {
   public static final long MIN_TTL_MILLIS = 1_000;
@@ -68,6 +70,10 @@ public final class SessionCommands {
           ErrorCode.INVALID_ARGUMENT,
           "the session's id is in use by one of volume " + known.getVolume());
     }
+    if (known != null && known.getLease().getIsBypassed()) {
+      Outcome waiting = endAll(context, List.of(known));
+      return waiting == null ? openSession(context, command, user, mayWrite) : waiting;
+    }
     if (known != null && !isOver(context, known)) {
       return outcome(known);
     }
@@ -96,24 +102,46 @@ public final class SessionCommands {
     } else {
       setSession(context, volume.getId(), command.getSessionId());
     }
-    return outcome(extend(context, session));
+    return granted(context, SessionLeases.open(context, session, command));
   }
 
   public static Outcome renewSession(EntryContext context, RenewSession command) {
     try {
-      SessionRecord session = requireLive(context, command.getSessionId());
+      long id = command.getSessionId();
+      SessionRecord session = requireRenewable(context, command);
       if (session.getIsShared()) {
         MountTable mounts = new MountTable(context, session.getVolumeId());
-        if (!mounts.admitRenewal(session.getSessionId())) {
+        if (!(session.hasLease() ? mounts.admitLeaseRenewal(id) : mounts.admitRenewal(id))) {
           return EntryContext.refuse(
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first acknowledge the volume's changes");
         }
         mounts.save();
       }
-      return outcome(extend(context, session));
+      return granted(
+          context,
+          SessionLeases.renew(context, session, command.hasLease() ? command.getLease() : null));
     } catch (TrivetException refusal) {
       return Mutations.refuse(refusal);
     }
+  }
+
+  /** Only a new process may renew a bypassed session: the caches of the old one are outdated. */
+  private static SessionRecord requireRenewable(EntryContext context, RenewSession command) {
+    SessionRecord session = VolumeQueries.session(context.rows(), command.getSessionId());
+    if (session != null
+        && !session.getIsEnding()
+        && session.getLease().getIsBypassed()
+        && command.getLease().getResumption() > session.getLease().getResumption()) {
+      return session;
+    }
+    return requireLive(context, command.getSessionId());
+  }
+
+  private static Outcome granted(EntryContext context, SessionRecord session) {
+    if (session.getIsShared()) {
+      SharedCompetitors.unblock(context, session);
+    }
+    return outcome(session);
   }
 
   /** Replaces the session's workloads. Its expiry stays. */
@@ -158,7 +186,22 @@ public final class SessionCommands {
     return waiting == null ? VolumeCommands.DONE : waiting;
   }
 
-  /** Ends an expired session. */
+  /** Checks the lease of a session whose time in the expiry index has come, or ends the session. */
+  public static void handleDue(EntryContext context, long sessionId) {
+    SessionRecord session = VolumeQueries.session(context.rows(), sessionId);
+    if (session == null || SessionLeases.dueMillis(session) > context.timeMillis()) {
+      // The lapse of another mount in the same command has ended or bypassed it.
+      return;
+    }
+    if (!session.hasLease() || SessionLeases.isLapsed(session)) {
+      end(context, session);
+    } else if (SessionLeases.isLapsed(SessionLeases.check(context, session))
+        && session.getIsShared()) {
+      SharedCompetitors.afterLapse(context, session);
+    }
+  }
+
+  /** Ends a session that exists. */
   public static void expire(EntryContext context, long sessionId) {
     SessionRecord session = VolumeQueries.session(context.rows(), sessionId);
     if (session == null) {
@@ -167,14 +210,14 @@ public final class SessionCommands {
     end(context, session);
   }
 
-  /** Restores the full TTL of every session. Their number is limited for each volume. */
+  /** Restarts the time of every session. Their number is limited for each volume. */
   public static void extendAll(EntryContext context) {
     try (Cursor cursor = context.rows().scan(Table.SESSION, new byte[0], null)) {
       while (cursor.next()) {
         SessionRecord session =
             VolumeRows.parse(Table.SESSION, cursor.value(), SessionRecord.parser());
         if (!session.getIsEnding()) {
-          extend(context, session);
+          SessionLeases.restart(context, session);
         }
       }
     }
@@ -195,28 +238,38 @@ public final class SessionCommands {
   }
 
   /**
-   * Null if the volume is not mounted any more. An expired session is ended. So is a read-only one
-   * when a writer needs the volume: read access must not be enough to keep its owner out.
+   * Null if the volume is not mounted any more. An expired or lapsed session is ended. So is a
+   * read-only one when a writer needs the volume: read access must not be enough to keep its owner
+   * out.
    */
   static @Nullable Outcome refuseInUse(
       EntryContext context, VolumeRecord volume, boolean isWriter) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     for (SessionRecord session : sessions) {
-      if (!isOver(context, session) && !(isWriter && session.getIsReadOnly())) {
+      if (!isOver(context, session)
+          && !SessionLeases.isLapsed(session)
+          && !(isWriter && session.getIsReadOnly())) {
         return inUse(context, volume, session);
       }
     }
     return endAll(context, sessions);
   }
 
-  /** Null if another shared session can be added. Expired sessions are ended. */
+  /**
+   * Null if another shared session can be added. Expired sessions are ended, and lapsed ones if it
+   * needs their place.
+   */
   private static @Nullable Outcome refuseSharing(
       EntryContext context, VolumeRecord volume, boolean isWriter) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     if (sessions.isEmpty() || !sessions.getFirst().getIsShared()) {
       return refuseInUse(context, volume, isWriter);
     }
-    List<SessionRecord> ending = sessions.stream().filter(each -> isOver(context, each)).toList();
+    boolean isFull = sessions.size() == MountTable.MAX_MOUNTS;
+    List<SessionRecord> ending =
+        sessions.stream()
+            .filter(each -> isOver(context, each) || (isFull && SessionLeases.isLapsed(each)))
+            .toList();
     if (sessions.size() - ending.size() == MountTable.MAX_MOUNTS) {
       return EntryContext.refuse(
           ErrorCode.VOLUME_IN_USE,
@@ -226,6 +279,7 @@ public final class SessionCommands {
   }
 
   private static Outcome inUse(EntryContext context, VolumeRecord volume, SessionRecord session) {
+    long leftMillis = session.getExpiresMillis() - context.timeMillis();
     return EntryContext.refuse(
         ErrorCode.VOLUME_IN_USE,
         "volume "
@@ -233,7 +287,7 @@ public final class SessionCommands {
             + " is mounted by "
             + session.getHolder()
             + ", whose session ends in "
-            + (session.getExpiresMillis() - context.timeMillis())
+            + (session.hasLease() ? Math.max(0, leftMillis) : leftMillis)
             + " ms unless renewed");
   }
 
@@ -243,8 +297,13 @@ public final class SessionCommands {
    */
   private static boolean isOver(EntryContext context, SessionRecord session) {
     return session.getIsEnding()
-        || (session.getExpiresMillis() <= context.timeMillis()
-            && context.get(Counter.LEADERSHIP_TERM) == context.position().term());
+        || (!session.hasLease()
+            && session.getExpiresMillis() <= context.timeMillis()
+            && hasTakenLeadership(context));
+  }
+
+  static boolean hasTakenLeadership(EntryContext context) {
+    return context.get(Counter.LEADERSHIP_TERM) == context.position().term();
   }
 
   /** Null unless one of the sessions still waits for its journal. */
@@ -261,7 +320,7 @@ public final class SessionCommands {
   /** Returns false if the session is only fenced for now. The close of its journal then ends it. */
   private static boolean end(EntryContext context, SessionRecord session) {
     long id = session.getSessionId();
-    DueTable.remove(context, DueTable.Kind.SESSION, id, session.getExpiresMillis());
+    DueTable.remove(context, DueTable.Kind.SESSION, id, SessionLeases.dueMillis(session));
     if (!Journals.release(context, session)) {
       context
           .rows()
@@ -302,22 +361,6 @@ public final class SessionCommands {
     }
     VolumeRecord changed = volume.toBuilder().setSessionId(sessionId).build();
     context.rows().put(Table.VOLUME, VolumeRows.number(volumeId), changed.toByteArray());
-  }
-
-  /** Writes the session with a full TTL from now. */
-  static SessionRecord extend(EntryContext context, SessionRecord session) {
-    long expires = context.timeMillis() + session.getTtlMillis();
-    DueTable.set(
-        context,
-        DueTable.Kind.SESSION,
-        session.getSessionId(),
-        session.getExpiresMillis(),
-        expires);
-    SessionRecord extended = session.toBuilder().setExpiresMillis(expires).build();
-    context
-        .rows()
-        .put(Table.SESSION, VolumeRows.number(session.getSessionId()), extended.toByteArray());
-    return extended;
   }
 
   private static @Nullable Outcome refuseForm(OpenSession command) {

@@ -31,7 +31,7 @@ final class SnapshotSessions {
     SessionRecord known = VolumeQueries.session(context.rows(), command.getSessionId());
     try {
       if (known != null && (known.getSnapshotGeneration() != 0 || name.snapshot() != null)) {
-        return outcome(context, requireRetry(known, command));
+        return outcome(context, command, requireRetry(known, command));
       }
       VolumeRecord volume = VolumeView.requireVolume(context.rows(), name.volume());
       if (name.snapshot() == null) {
@@ -43,6 +43,7 @@ final class SnapshotSessions {
       context.next(Counter.SNAPSHOT_SESSIONS);
       return outcome(
           context,
+          command,
           SessionRecord.newBuilder()
               .setSessionId(command.getSessionId())
               .setVolumeId(volume.getId())
@@ -79,7 +80,7 @@ final class SnapshotSessions {
     }
   }
 
-  private static Outcome outcome(EntryContext context, SessionRecord session) {
-    return Outcome.newBuilder().setSession(SessionCommands.extend(context, session)).build();
+  private static Outcome outcome(EntryContext context, OpenSession command, SessionRecord session) {
+    return Outcome.newBuilder().setSession(SessionLeases.open(context, session, command)).build();
   }
 }

@@ -106,7 +106,7 @@ public final class VolumeQueries {
    */
   public static SessionRecord requireSession(Rows rows, long id) {
     SessionRecord session = session(rows, id);
-    if (session == null || session.getIsEnding()) {
+    if (session == null || session.getIsEnding() || session.getLease().getIsBypassed()) {
       throw ErrorCode.SESSION_EXPIRED.exception(
           "session " + Long.toUnsignedString(id) + " is over: this mount is fenced");
     }

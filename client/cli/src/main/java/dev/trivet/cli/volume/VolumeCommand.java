@@ -6,6 +6,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
@@ -117,7 +118,7 @@ public final class VolumeCommand {
             volume.getUsedBytes(),
             quota(volume),
             volume.getInodeCount(),
-            volume.getSessionId() == 0 ? "no" : "yes",
+            mounted(volume),
             Instant.ofEpochMilli(volume.getCreatedMillis()),
             owner(volume),
             volume.getDeadBytes(),
@@ -147,7 +148,6 @@ public final class VolumeCommand {
   }
 
   private static void printDetails(VolumeRecord volume, Output output) {
-    String mounted = volume.getSessionId() == 0 ? "no" : "yes";
     output.line("name:     " + volume.getName());
     output.line("size:     " + volume.getUsedBytes() + " bytes");
     output.line("quota:    " + quota(volume) + (volume.getQuotaBytes() == 0 ? "" : " bytes"));
@@ -159,8 +159,8 @@ public final class VolumeCommand {
                 volume.getSnapshotBytes(),
                 volume.getDeadBytes()));
     output.line("files:    " + volume.getInodeCount());
-    List<String> holders = holders(volume);
-    output.line("mounted:  " + (holders.isEmpty() ? mounted : holders.getFirst()));
+    List<String> holders = printable(MountStates.holders(volume));
+    output.line("mounted:  " + (holders.isEmpty() ? mounted(volume) : holders.getFirst()));
     holders.stream().skip(1).forEach(holder -> output.line("          " + holder));
     output.line("shared:   " + (volume.getShared() ? "yes" : "no"));
     output.line("created:  " + Instant.ofEpochMilli(volume.getCreatedMillis()));
@@ -176,15 +176,23 @@ public final class VolumeCommand {
     }
   }
 
+  private static String mounted(VolumeRecord volume) {
+    if (volume.getSessionId() == 0) {
+      return "no";
+    }
+    return MountStates.isAnyLapsed(volume) ? "lapsed" : "yes";
+  }
+
   /** Trivet's mounts describe themselves as "HOST, details". */
   private static String host(VolumeRecord volume) {
-    List<String> hosts = holders(volume).stream().map(holder -> holder.split(",", 2)[0]).toList();
+    List<String> hosts =
+        printable(volume.getHoldersList()).stream().map(holder -> holder.split(",", 2)[0]).toList();
     return hosts.isEmpty() ? "-" : String.join(",", hosts);
   }
 
   /** Another user may have chosen the text, so it must not control the terminal. */
-  private static List<String> holders(VolumeRecord volume) {
-    return volume.getHoldersList().stream()
+  private static List<String> printable(List<String> holders) {
+    return holders.stream()
         .filter(holder -> !holder.isEmpty())
         .map(holder -> holder.replaceAll("\\p{Cc}", "?"))
         .toList();

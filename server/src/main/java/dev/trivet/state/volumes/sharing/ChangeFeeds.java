@@ -48,6 +48,9 @@ public final class ChangeFeeds {
   private static MountStatus status(VolumeMounts mounts, long sessionId) {
     long seen = mounts.getPosition();
     for (Mount mount : mounts.getMountsList()) {
+      if (mount.getIsBypassed()) {
+        continue;
+      }
       boolean isOwn = mount.getSessionId() == sessionId;
       seen = Math.min(seen, isOwn ? mount.getLastChange() : mount.getAcknowledged());
     }

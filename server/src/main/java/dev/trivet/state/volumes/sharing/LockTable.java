@@ -57,6 +57,13 @@ public final class LockTable {
     }
   }
 
+  /** Whether a session holds a lock that prevents another one's update. */
+  public static boolean conflicts(
+      EntryContext context, long volume, long sessionId, LockUpdate update) {
+    requireForm(update);
+    return conflict(read(context, key(volume, sessionId, update.getInode())), update) != null;
+  }
+
   /** Returns whether another mount waited for the previous locks. */
   private static boolean replace(
       EntryContext context, SessionRecord session, MountTable mounts, LockUpdate update) {

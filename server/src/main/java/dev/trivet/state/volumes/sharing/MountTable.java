@@ -25,6 +25,9 @@ public final class MountTable {
   /** A mount that is found behind by more renewals in a row is not renewed. */
   private static final int MAX_LATE_RENEWALS = 2;
 
+  /** The same for a mount with a lease, which renews every second. */
+  private static final int MAX_LATE_LEASE_RENEWALS = 20;
+
   private final EntryContext context;
   private final long volume;
   private final VolumeMounts.Builder row;
@@ -64,6 +67,21 @@ public final class MountTable {
     }
   }
 
+  /** Mounts that wait for a lock then ask again, which makes them competitors of its holder. */
+  public void setLapsed(long sessionId, boolean isLapsed, boolean isBypassed) {
+    Mount.Builder mount = mount(sessionId).setIsLapsed(isLapsed).setIsBypassed(isBypassed);
+    if (isLapsed && mount.getLockedFiles() > 0) {
+      row.setUnlocks(row.getUnlocks() + 1);
+    }
+  }
+
+  /** The other mounts whose leases have run out. */
+  public List<Mount> lapsedBeside(long sessionId) {
+    return row.getMountsList().stream()
+        .filter(mount -> mount.getIsLapsed() && mount.getSessionId() != sessionId)
+        .toList();
+  }
+
   public boolean isAlone(long sessionId) {
     return row.getAloneSessionId() == sessionId;
   }
@@ -84,10 +102,19 @@ public final class MountTable {
    * Returns false if the session must not be extended now.
    */
   public boolean admitRenewal(long sessionId) {
+    return admitRenewal(sessionId, MAX_LATE_RENEWALS);
+  }
+
+  /** As {@link #admitRenewal(long)}, for a mount with a lease. */
+  public boolean admitLeaseRenewal(long sessionId) {
+    return admitRenewal(sessionId, MAX_LATE_LEASE_RENEWALS);
+  }
+
+  private boolean admitRenewal(long sessionId, int maxLateRenewals) {
     Mount.Builder mount = mount(sessionId);
     if (mount.getAcknowledged() >= mount.getDuePosition()) {
       mount.setDuePosition(row.getPosition()).clearLateRenewals();
-    } else if (mount.getLateRenewals() < MAX_LATE_RENEWALS) {
+    } else if (mount.getLateRenewals() < maxLateRenewals) {
       mount.setLateRenewals(mount.getLateRenewals() + 1);
     } else {
       return false;

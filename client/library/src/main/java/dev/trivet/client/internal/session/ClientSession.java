@@ -3,18 +3,20 @@ package dev.trivet.client.internal.session;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.SessionResponse;
+import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
 import io.grpc.Channel;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The right to use a volume, for as long as it is renewed. A dedicated thread renews it every third
- * of its TTL. If the cluster is unreachable for so long that another client may have the volume,
- * the session is uncertain until a renewal succeeds. If the cluster reports that it is gone, it is
- * permanently fenced. Thread-safe.
+ * The right to use a volume, for as long as it is renewed. A dedicated thread renews it every fifth
+ * of its lease, or every third of its TTL if it has none. If the cluster is unreachable for so long
+ * that another client may have the volume, the session is uncertain until a renewal succeeds. If
+ * the cluster reports that it is gone, it is permanently fenced. Thread-safe.
  */
 public class ClientSession implements AutoCloseable {
   private final Channel channel;
@@ -29,6 +31,7 @@ public class ClientSession implements AutoCloseable {
   private volatile boolean isRenewalRejected;
   private volatile int featureLevel;
   private volatile long renewedNanos;
+  private volatile SessionGrant lastGrant;
 
   /**
    * Creates a session, which must be started before any other use.
@@ -39,6 +42,7 @@ public class ClientSession implements AutoCloseable {
   public ClientSession(
       Channel channel, SessionGrant grant, SessionTransport transport, SessionRetries retries) {
     this.channel = channel;
+    this.lastGrant = grant;
     this.opened = grant.response();
     this.record = grant.session();
     this.clock = retries.clock;
@@ -64,6 +68,11 @@ public class ClientSession implements AutoCloseable {
 
   public boolean isCertain() {
     return clock.isCertain();
+  }
+
+  /** The time until a competitor may get the volume. Whatever is cached must expire within it. */
+  public Duration leaseLeft() {
+    return clock.left();
   }
 
   /**
@@ -99,7 +108,7 @@ public class ClientSession implements AutoCloseable {
     return clock.hasGivenUp();
   }
 
-  /** Ends the session here; on the cluster it expires. */
+  /** Ends the session here; on the cluster it lapses or expires. */
   public void fence() {
     clock.end();
   }
@@ -161,20 +170,33 @@ public class ClientSession implements AutoCloseable {
     }
   }
 
-  /** Renews the session a last time, and ends it only here: another process will resume it. */
+  /**
+   * Renews the session for its whole TTL, and ends it only here: another process will resume it.
+   */
   public void leave() {
     closing.countDown();
-    var unused = renew(SessionGrant.RESUME_ATTEMPT);
+    LeaseTerms terms = lastGrant.terms();
+    LeaseTerms longest =
+        terms == null ? null : terms.toBuilder().setMillis(record.getTtlMillis()).build();
+    var unused = renew(longest, SessionGrant.RESUME_ATTEMPT);
     isGivenBack = true;
     clock.end();
   }
 
+  /** Makes one attempt to renew the session, and returns whether it has succeeded. */
+  public boolean renewNow() {
+    return renew(lastGrant.terms(), SessionGrant.RESUME_ATTEMPT);
+  }
+
   private void renewUntilOver() {
-    Duration third = Duration.ofMillis(record.getTtlMillis()).dividedBy(3);
-    Duration pause = third;
+    Duration took = Duration.ZERO;
     try {
+      Duration pause = untilRenewal();
       while (!closing.await(pause.toNanos(), TimeUnit.NANOSECONDS) && !clock.isOver()) {
-        pause = renew(third.dividedBy(2)) ? third : SessionGrant.RETRY_PAUSE;
+        long began = System.nanoTime();
+        boolean isRenewed = renew(lastGrant.terms(), lastGrant.renewalLimit(took));
+        took = Duration.ofNanos(System.nanoTime() - began);
+        pause = isRenewed ? untilRenewal() : SessionGrant.RETRY_PAUSE;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -188,14 +210,21 @@ public class ClientSession implements AutoCloseable {
     }
   }
 
-  private boolean renew(Duration limit) {
+  private Duration untilRenewal() {
+    SessionGrant grant = lastGrant;
+    return grant.renewalInterval().minusNanos(clock.now() - grant.sentNanos());
+  }
+
+  private boolean renew(@Nullable LeaseTerms terms, Duration limit) {
     try {
-      SessionGrant grant = SessionGrant.renew(channel, record.getSessionId(), limit, clock::now);
+      SessionGrant grant =
+          SessionGrant.renew(channel, record.getSessionId(), terms, limit, clock::now);
+      lastGrant = grant;
       featureLevel = grant.response().getFeatureLevel();
       listener.renewed(grant.response());
       renewedNanos = grant.sentNanos();
       isRenewalRejected = false;
-      clock.renewed(grant.sentNanos());
+      clock.renewed(grant.sentNanos(), grant.length());
       return true;
     } catch (TrivetException e) {
       isRenewalRejected = !SessionRetries.isOutage(e.code());

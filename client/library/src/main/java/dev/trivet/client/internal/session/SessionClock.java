@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
  * Tracks whether a session is certainly live, by the local clock, and whether it has ended, which
  * only the cluster can say.
  *
- * <p>The cluster counts a session's TTL from when a renewal was applied, which is after it was
- * sent. A TTL counted from before it was sent therefore ends first, whatever the two clocks show. A
- * margin, in which the kernel's caches expire, shortens it further. After that the session may have
- * ended and another mount may have the volume, so no request may be served until a renewal
- * succeeds. That renewal also covers the time in between, because an ended session is never
+ * <p>The cluster counts a session's lease or TTL from when a renewal was applied, which is after it
+ * was sent. The same time counted from before it was sent therefore ends first, whatever the two
+ * clocks show. A margin, in which the kernel's caches expire, shortens it further. After that the
+ * session may have ended and another mount may have the volume, so no request may be served until a
+ * renewal succeeds. That renewal also covers the time in between, because an ended session is never
  * revived.
  */
 public final class SessionClock {
   private final LongSupplier nanoTime;
-  private final long usableNanos;
+  private final Duration margin;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private long endNanos;
@@ -32,15 +32,15 @@ public final class SessionClock {
    * Starts the clock of a session that was just granted.
    *
    * @param nanoTime a monotonic clock
-   * @param timeToLive of the session on the cluster
+   * @param timeToLive what the cluster has granted
    * @param margin how much earlier the session stops being certain here
    * @param openedNanos the clock before the session was requested
    */
   public SessionClock(
       LongSupplier nanoTime, Duration timeToLive, Duration margin, long openedNanos) {
     this.nanoTime = nanoTime;
-    this.usableNanos = timeToLive.minus(margin).toNanos();
-    this.endNanos = openedNanos + usableNanos;
+    this.margin = margin;
+    this.endNanos = openedNanos + timeToLive.minus(margin).toNanos();
   }
 
   /** The monotonic clock on which the session's times are measured. */
@@ -52,11 +52,12 @@ public final class SessionClock {
    * A renewal succeeded.
    *
    * @param sentNanos the clock before it was sent
+   * @param length what the cluster has granted
    */
-  void renewed(long sentNanos) {
+  void renewed(long sentNanos, Duration length) {
     lock.lock();
     try {
-      long end = sentNanos + usableNanos;
+      long end = sentNanos + length.minus(margin).toNanos();
       if (end - endNanos > 0) {
         endNanos = end;
       }
@@ -97,6 +98,17 @@ public final class SessionClock {
     lock.lock();
     try {
       return isOver;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The time until a competitor may get the volume, including the margin. Never negative. */
+  Duration left() {
+    lock.lock();
+    try {
+      Duration left = margin.plusNanos(endNanos - nanoTime.getAsLong());
+      return isOver || left.isNegative() ? Duration.ZERO : left;
     } finally {
       lock.unlock();
     }

@@ -7,6 +7,7 @@ import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -16,14 +17,16 @@ import io.grpc.stub.ClientCalls;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response that opened or renewed a session. The factories block and throw {@link
  * TrivetException}.
  *
  * @param sentNanos the monotonic clock before the request was sent
+ * @param terms the lease to ask for in renewals; null for none
  */
-public record SessionGrant(SessionResponse response, long sentNanos) {
+public record SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
 
@@ -51,13 +54,17 @@ public record SessionGrant(SessionResponse response, long sentNanos) {
   public static SessionGrant open(
       Channel channel, OpenSessionRequest request, Duration limit, LongSupplier nanoTime) {
     Duration attempt = Duration.ofMillis(request.getTtlMillis()).dividedBy(3);
+    LeaseTerms terms = request.hasLease() ? request.getLease() : null;
     long began = nanoTime.getAsLong();
     for (boolean isRetry = false; ; isRetry = true) {
       try {
-        SessionGrant grant =
-            call(channel, VolumesGrpc.getOpenSessionMethod(), request, attempt, nanoTime);
-        // An earlier attempt may have opened the session, and its TTL would count from then.
-        return isRetry ? renew(channel, grant.session().getSessionId(), attempt, nanoTime) : grant;
+        long sent = nanoTime.getAsLong();
+        SessionResponse opened =
+            call(channel, VolumesGrpc.getOpenSessionMethod(), request, attempt);
+        // An earlier attempt may have opened the session, and its time would count from then.
+        return isRetry
+            ? renew(channel, opened.getSession().getSessionId(), terms, attempt, nanoTime)
+            : new SessionGrant(opened, sent, terms);
       } catch (TrivetException e) {
         // The session that an earlier attempt opened may have expired before it was renewed.
         boolean isRetried = e.code().isTransient() || e.code() == ErrorCode.SESSION_EXPIRED;
@@ -74,10 +81,11 @@ public record SessionGrant(SessionResponse response, long sentNanos) {
    *
    * @throws TrivetException SESSION_EXPIRED if the session has ended
    */
-  public static SessionGrant resume(Channel channel, long sessionId, LongSupplier nanoTime) {
+  public static SessionGrant resume(
+      Channel channel, long sessionId, LeaseTerms terms, LongSupplier nanoTime) {
     while (true) {
       try {
-        return renew(channel, sessionId, RESUME_ATTEMPT, nanoTime);
+        return renew(channel, sessionId, terms, RESUME_ATTEMPT, nanoTime);
       } catch (TrivetException e) {
         if (!SessionRetries.isRetried(e.code())) {
           throw e;
@@ -88,22 +96,27 @@ public record SessionGrant(SessionResponse response, long sentNanos) {
   }
 
   static SessionGrant renew(
-      Channel channel, long sessionId, Duration limit, LongSupplier nanoTime) {
-    RenewSessionRequest request = RenewSessionRequest.newBuilder().setSessionId(sessionId).build();
-    return call(channel, VolumesGrpc.getRenewSessionMethod(), request, limit, nanoTime);
-  }
-
-  private static <Q> SessionGrant call(
       Channel channel,
-      MethodDescriptor<Q, SessionResponse> method,
-      Q request,
+      long sessionId,
+      @Nullable LeaseTerms terms,
       Duration limit,
       LongSupplier nanoTime) {
+    RenewSessionRequest.Builder request = RenewSessionRequest.newBuilder().setSessionId(sessionId);
+    if (terms != null) {
+      request.setLease(terms);
+    }
     long sent = nanoTime.getAsLong();
+    return new SessionGrant(
+        call(channel, VolumesGrpc.getRenewSessionMethod(), request.build(), limit),
+        sent,
+        terms == null ? null : terms.toBuilder().clearResumption().build());
+  }
+
+  private static <Q> SessionResponse call(
+      Channel channel, MethodDescriptor<Q, SessionResponse> method, Q request, Duration limit) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limit);
     try {
-      return new SessionGrant(
-          ClientCalls.blockingUnaryCall(channel, method, options, request), sent);
+      return ClientCalls.blockingUnaryCall(channel, method, options, request);
     } catch (StatusRuntimeException e) {
       throw StatusMapper.of(e, true);
     }
@@ -113,9 +126,34 @@ public record SessionGrant(SessionResponse response, long sentNanos) {
     return response.getSession();
   }
 
-  /** A clock that starts with this grant, and stops being certain a margin before the TTL ends. */
+  /** How long no competitor can get the volume: the lease, or the TTL if none was granted. */
+  Duration length() {
+    SessionRecord session = session();
+    return Duration.ofMillis(
+        session.hasLease() ? session.getLease().getMillis() : session.getTtlMillis());
+  }
+
+  /** The time from this request to the next renewal. */
+  Duration renewalInterval() {
+    return length().dividedBy(session().hasLease() ? 5 : 3);
+  }
+
+  /**
+   * How long a renewal waits for its response. It must leave time to try another node, and yet
+   * succeed on a slow cluster.
+   *
+   * @param previous how long the last attempt took
+   */
+  Duration renewalLimit(Duration previous) {
+    if (terms == null || !session().hasLease()) {
+      return length().dividedBy(6);
+    }
+    long lease = Duration.ofMillis(terms.getMillis()).toNanos();
+    return Duration.ofNanos(Math.clamp(3 * previous.toNanos(), lease / 3, lease / 2));
+  }
+
+  /** A clock that starts with this grant, and stops being certain a margin before its end. */
   public SessionClock newClock(LongSupplier nanoTime, Duration margin) {
-    return new SessionClock(
-        nanoTime, Duration.ofMillis(session().getTtlMillis()), margin, sentNanos);
+    return new SessionClock(nanoTime, length(), margin, sentNanos);
   }
 }

@@ -26,7 +26,7 @@ final class SessionClockTest {
     for (int i = 0; i < 100; i++) {
       long sent = now.get();
       now.addAndGet(Duration.ofSeconds(6).toNanos());
-      clock.renewed(sent);
+      clock.renewed(sent, TIME_TO_LIVE);
       assertThat(clock.isCertain()).isTrue();
     }
   }
@@ -42,7 +42,7 @@ final class SessionClockTest {
     assertThat(clock.isOver()).isFalse();
     assertThat(clock.awaitCertain(Duration.ofNanos(1))).isFalse();
 
-    clock.renewed(now.get());
+    clock.renewed(now.get(), TIME_TO_LIVE);
 
     assertThat(clock.isCertain()).isTrue();
     assertThat(clock.awaitCertain(Duration.ofNanos(1))).isTrue();
@@ -54,7 +54,7 @@ final class SessionClockTest {
     SessionClock clock = new SessionClock(now::get, TIME_TO_LIVE, MARGIN, now.get());
 
     clock.end();
-    clock.renewed(now.get());
+    clock.renewed(now.get(), TIME_TO_LIVE);
 
     assertThat(clock.isOver()).isTrue();
     assertThat(clock.isCertain()).isFalse();
@@ -74,7 +74,7 @@ final class SessionClockTest {
       now.set(applied + random.nextLong(Duration.ofSeconds(8).toNanos()));
       if (applied - endsOnCluster < 0 && random.nextInt(4) != 0) {
         endsOnCluster = applied + TIME_TO_LIVE.toNanos();
-        clock.renewed(sent);
+        clock.renewed(sent, TIME_TO_LIVE);
       }
       if (now.get() - endsOnCluster >= 0) {
         assertThat(clock.isCertain()).as("seed %d, step %d", seed, step).isFalse();

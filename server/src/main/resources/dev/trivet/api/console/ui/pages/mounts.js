@@ -1,6 +1,6 @@
 // Who uses a volume.
 import { h } from "preact";
-import { Muted, Name } from "../components/basics.js";
+import { Badge, Muted, Name } from "../components/basics.js";
 import { count, plural } from "../lib/format.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
@@ -29,8 +29,18 @@ export const usersText = (volume) => [...workloadsOf(volume), ...volume.holders]
  */
 const hostOf = (holder) => holder.split(", ")[0];
 
+/** @param {Message} [mount] */
+const hasLapsed = (mount) => Number(mount?.lapsedMillis ?? 0) > 0;
+
+const lapsedBadge = () => [" ", h(Badge, { tone: "warning" }, "Lapsed")];
+
 /** @param {{volume: Message}} props */
 export function UsersSummary({ volume }) {
+  return [h(UserNames, { volume }), volume.mounts?.some(hasLapsed) && lapsedBadge()];
+}
+
+/** @param {{volume: Message}} props */
+function UserNames({ volume }) {
   const { holders } = volume;
   if (holders.length === 0) {
     return h(Muted, null, "Not mounted");
@@ -60,7 +70,8 @@ export function UsersSummary({ volume }) {
 export function mountRows({ holders, mounts }) {
   return holders.flatMap((holder, index) => {
     const workloads = mounts?.[index]?.workloads ?? [];
-    return workloads.length > 0 ? workloads.map((each) => ({ holder, ...each })) : [{ holder }];
+    const mount = { holder, isLapsed: hasLapsed(mounts?.[index]) };
+    return workloads.length > 0 ? workloads.map((each) => ({ ...mount, ...each })) : [mount];
   });
 }
 
@@ -69,5 +80,8 @@ const optionalName = (text) => (text ? h(Name, { text }) : h(Muted, null, "–")
 export const MOUNT_COLUMNS = [
   { title: "Service", cell: ({ service }) => optionalName(service) },
   { title: "Container", kind: "optional", cell: ({ container }) => optionalName(container) },
-  { title: "Mounted by", cell: ({ holder }) => h(Name, { text: holder }) },
+  {
+    title: "Mounted by",
+    cell: ({ holder, isLapsed }) => [h(Name, { text: holder }), isLapsed && lapsedBadge()],
+  },
 ];

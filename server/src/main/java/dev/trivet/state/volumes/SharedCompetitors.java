@@ -1,0 +1,68 @@
+package dev.trivet.state.volumes;
+
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.sharing.LockUpdate;
+import dev.trivet.proto.sharing.Mount;
+import dev.trivet.proto.sharing.VolumeMounts;
+import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.volumes.sharing.ChangeFeeds;
+import dev.trivet.state.volumes.sharing.LockTable;
+import dev.trivet.state.volumes.sharing.MountTable;
+import java.util.Comparator;
+import java.util.Objects;
+
+/**
+ * Fences the lapsed mounts of a shared volume that another mount waits for. Every method may change
+ * the volume's {@link MountTable}, so the caller must not save one that it has read before.
+ */
+final class SharedCompetitors {
+  private SharedCompetitors() {}
+
+  /** A mount has just lapsed. Mounts that have stopped renewing too do not compete with it. */
+  static void afterLapse(EntryContext context, SessionRecord lapsed) {
+    VolumeMounts mounts = ChangeFeeds.mounts(context.rows(), lapsed.getVolumeId());
+    mounts.getMountsList().stream()
+        .filter(mount -> sessionOf(context, mount).getLease().getMissedChecks() == 0)
+        .max(Comparator.comparingLong(Mount::getLastChange))
+        .ifPresent(mount -> unblock(context, sessionOf(context, mount)));
+  }
+
+  /** Fences the lapsed mounts that keep this one from joining, or from finishing its changes. */
+  static void unblock(EntryContext context, SessionRecord waiting) {
+    MountTable mounts = new MountTable(context, waiting.getVolumeId());
+    long lastChange = mounts.mount(waiting.getSessionId()).getLastChange();
+    for (Mount lapsed : mounts.lapsedBeside(waiting.getSessionId())) {
+      boolean fillsBacklog =
+          mounts.isBacklogFull() && lapsed.getAcknowledged() == mounts.row().getTrimmed();
+      if (fillsBacklog || mounts.isAlone(lapsed.getSessionId())) {
+        SessionCommands.expire(context, lapsed.getSessionId());
+      } else if (!lapsed.getIsBypassed() && lapsed.getAcknowledged() < lastChange) {
+        stopWaitingFor(context, sessionOf(context, lapsed));
+      }
+    }
+  }
+
+  /** A new process starts with empty caches and reads the feed, so it can still resume a mount. */
+  private static void stopWaitingFor(EntryContext context, SessionRecord lapsed) {
+    if (lapsed.getLease().getIsResumable() && !lapsed.getIsEnding()) {
+      SessionLeases.bypass(context, lapsed);
+    } else {
+      SessionCommands.expire(context, lapsed.getSessionId());
+    }
+  }
+
+  /** Ends the lapsed mounts whose locks conflict with those that an update asks for or tests. */
+  static void beforeLocking(EntryContext context, SessionRecord waiting, LockUpdate update) {
+    long volume = waiting.getVolumeId();
+    for (Mount lapsed : new MountTable(context, volume).lapsedBeside(waiting.getSessionId())) {
+      if (LockTable.conflicts(context, volume, lapsed.getSessionId(), update)) {
+        SessionCommands.expire(context, lapsed.getSessionId());
+      }
+    }
+  }
+
+  private static SessionRecord sessionOf(EntryContext context, Mount mount) {
+    return Objects.requireNonNull(
+        VolumeQueries.session(context.rows(), mount.getSessionId()), "a mount has no session");
+  }
+}
