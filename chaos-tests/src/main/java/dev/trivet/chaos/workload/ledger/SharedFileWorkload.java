@@ -27,16 +27,18 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three mounts of one shared volume, of which one is killed now and then, under {@link
+ * Three mounts of one shared volume, of which one is killed or paused now and then, under {@link
  * SharedFileWriters}. Checks that no two holders of a lock count the same value, that each appended
  * line is there once and complete, and that a published file is seen at once on every mount.
  */
 public final class SharedFileWorkload implements Workload {
   private static final int MOUNTS = 3;
-  private static final Duration FIRST_KILL = Duration.ofSeconds(15);
 
-  /** Each kill holds up the other mounts for a lease, which is 15 seconds. */
-  private static final Duration KILL_INTERVAL = Duration.ofSeconds(60);
+  /** Each kill or long pause holds up the other mounts for a lease, which is 5 seconds. */
+  private static final Duration FAULT_INTERVAL = Duration.ofSeconds(15);
+
+  /** Time for the mounts' acknowledgements to reach the log. */
+  private static final Duration SETTLING = Duration.ofSeconds(3);
 
   private static final Duration MOUNT_LIMIT = Duration.ofMinutes(3);
   private static final int MAX_FINDINGS = 20;
@@ -75,6 +77,7 @@ public final class SharedFileWorkload implements Workload {
       for (int i = 1; i < MOUNTS; i++) {
         mount(i);
       }
+      pauseWithoutCompetitor();
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
@@ -132,7 +135,7 @@ public final class SharedFileWorkload implements Workload {
       writers = started;
       threads.add(
           Thread.ofPlatform().start(() -> started.inputReader().lines().forEach(this::note)));
-      threads.add(Thread.ofPlatform().start(this::killMounts));
+      threads.add(Thread.ofPlatform().start(this::disturbMounts));
     } catch (IOException e) {
       throw new UncheckedIOException("failed to start the writers", e);
     }
@@ -149,16 +152,46 @@ public final class SharedFileWorkload implements Workload {
     }
   }
 
-  private void killMounts() {
+  private MountProcess process(int number) {
+    return Objects.requireNonNull(mounts.get(number));
+  }
+
+  /** Runs before the writers and the faults start. */
+  private void pauseWithoutCompetitor() throws IOException, InterruptedException {
+    Thread.sleep(SETTLING);
+    if (!MountPauses.untilLapsed(process(1).handle(), volume, endpoints)) {
+      violations.add("a paused mount was not shown as lapsed");
+    }
+    expectWorking(1, "a pause without a competitor");
+  }
+
+  private void expectWorking(int number, String event) {
     try {
-      Duration pause = FIRST_KILL;
-      for (int round = 0; !stopping.await(pause.toNanos(), TimeUnit.NANOSECONDS); round++) {
-        Objects.requireNonNull(mounts.get(round % MOUNTS)).close();
-        mount(round % MOUNTS);
-        pause = KILL_INTERVAL;
+      var _ = Files.createTempDirectory(data(number), "working");
+    } catch (IOException e) {
+      violations.add("a mount failed after " + event + ": " + e);
+    }
+  }
+
+  private void disturbMounts() {
+    try {
+      for (int round = 0;
+          !stopping.await(FAULT_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+          round++) {
+        int number = round % MOUNTS;
+        MountProcess victim = process(number);
+        MountPauses.briefly(victim.handle());
+        expectWorking(number, "a pause within its lease");
+        if (round % 2 == 1) {
+          violations.addAll(
+              MountPauses.untilFenced(
+                  victim.handle(), mountpoint(number), mountpoint((number + 1) % MOUNTS)));
+        }
+        victim.close();
+        mount(number);
       }
     } catch (IOException | TrivetException e) {
-      violations.add("a killed mount could not be replaced: " + e.getMessage());
+      violations.add("a mount could not be paused or replaced: " + e.getMessage());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

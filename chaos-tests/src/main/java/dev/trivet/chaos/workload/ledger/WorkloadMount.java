@@ -72,7 +72,7 @@ public final class WorkloadMount implements AutoCloseable {
     }
   }
 
-  /** A mount that was killed or fenced keeps the volume until its session has expired. */
+  /** A mount that was killed or fenced keeps the volume until its lease has run out. */
   private MountProcess mount() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + SESSION_EXPIRY_LIMIT.toNanos();
     while (true) {

@@ -47,6 +47,10 @@ final class StressMounts implements AutoCloseable {
     return directories;
   }
 
+  WorkloadMount get(int number) {
+    return mounts.get(number);
+  }
+
   /** Sends SIGKILL and mounts again. Returns the violations. */
   List<String> kill(int number) throws IOException, InterruptedException {
     ProcessHandle process = mounts.get(number).process();

@@ -7,6 +7,8 @@ import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.check.Outcome;
 import dev.trivet.chaos.check.Vacuity;
 import dev.trivet.chaos.workload.HistoryWorkload;
+import dev.trivet.chaos.workload.ledger.MountPauses;
+import dev.trivet.chaos.workload.ledger.WorkloadMount;
 import dev.trivet.chaos.workload.stress.Status.Field;
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
@@ -21,8 +23,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a team for each role of the stress program on one volume, and ends a mount under them about
- * once a minute. One thread supervises the teams and the mounts.
+ * Runs a team for each role of the stress program on one volume, and ends and pauses a mount under
+ * them about once a minute. One thread supervises the teams and the mounts.
  */
 public final class StressWorkload implements HistoryWorkload {
   public static final String EXCLUSIVE = "stress";
@@ -96,7 +98,8 @@ public final class StressWorkload implements HistoryWorkload {
       // Even the shortest run includes one crash.
       endMount(random, true);
       while (true) {
-        superviseFor(Duration.ofSeconds(random.nextInt(20, 60)), () -> false);
+        pauseMount(random);
+        superviseFor(Duration.ofSeconds(random.nextInt(10, 40)), () -> false);
         if (isStopping || areTeamsFinished()) {
           break;
         }
@@ -137,6 +140,37 @@ public final class StressWorkload implements HistoryWorkload {
     teams.forEach(team -> team.expectEndOf(mounts.directories().get(number)));
     log("%s to mount %d".formatted(kills ? "SIGKILL" : "SIGTERM", number));
     report(PROGRESS, kills ? mounts.kill(number) : mounts.restart(number));
+  }
+
+  /** Pauses a mount within its lease, and then beyond it. Only a shared one has a competitor. */
+  private void pauseMount(Random random) throws IOException, InterruptedException {
+    List<Path> directories = mounts.directories();
+    int number = random.nextInt(directories.size());
+    WorkloadMount mount = mounts.get(number);
+    if (!goesOnFor(Duration.ofSeconds(15))) {
+      return;
+    }
+    log("short pause of mount " + number);
+    MountPauses.briefly(mount.process());
+    if (!goesOnFor(Duration.ofSeconds(5))) {
+      return;
+    }
+    log("long pause of mount " + number);
+    if (isShared()) {
+      teams.forEach(team -> team.expectEndOf(directories.get(number)));
+      report(
+          RESULTS,
+          MountPauses.untilFenced(
+              mount.process(), directories.get(number), directories.get(1 - number)));
+      report(PROGRESS, mounts.kill(number));
+    } else if (MountPauses.untilLapsed(mount.process(), mount.volume(), endpoints)) {
+      log("the mount has lapsed, and must go on");
+    }
+  }
+
+  private boolean goesOnFor(Duration duration) throws IOException, InterruptedException {
+    superviseFor(duration, () -> false);
+    return !isStopping && !areTeamsFinished();
   }
 
   private void superviseFor(Duration duration, BooleanSupplier endsEarly)

@@ -70,11 +70,6 @@ public class ClientSession implements AutoCloseable {
     return clock.isCertain();
   }
 
-  /** The time until a competitor may get the volume. Whatever is cached must expire within it. */
-  public Duration leaseLeft() {
-    return clock.left();
-  }
-
   /**
    * Waits until the session certainly lives, through an outage of any length.
    *

@@ -103,17 +103,6 @@ public final class SessionClock {
     }
   }
 
-  /** The time until a competitor may get the volume, including the margin. Never negative. */
-  Duration left() {
-    lock.lock();
-    try {
-      Duration left = margin.plusNanos(endNanos - nanoTime.getAsLong());
-      return isOver || left.isNegative() ? Duration.ZERO : left;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** Whether no other mount can have the volume now. */
   public boolean isCertain() {
     lock.lock();
