@@ -80,6 +80,11 @@ public final class ChaosMain {
           new Subcommand(
               "growth", "bench.Growth", "KEYS DIR", "measure a cluster with millions of keys"),
           new Subcommand(
+              "metadata",
+              "bench.MetadataCost",
+              "COUNT DIR",
+              "measure store bytes and CPU time per file and object; needs root"),
+          new Subcommand(
               "compare-etcd beside",
               "bench.EtcdComparison",
               "[OPTIONS]",
