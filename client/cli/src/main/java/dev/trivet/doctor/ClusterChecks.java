@@ -5,12 +5,14 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.layout.LayoutStatus;
+import dev.trivet.proto.layout.MemberShare;
 import dev.trivet.proto.log.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Checks of the cluster as a whole: peer ports, feature level, owners and the trash. */
+/** Checks of the cluster as a whole: peer ports, feature level, layout, owners and the trash. */
 final class ClusterChecks {
   private static final int MAX_NAMES = 5;
 
@@ -57,6 +59,25 @@ final class ClusterChecks {
                   + status.getFeatureLevel()
                   + ": the upgrade is not finalized, and its new features are off",
               ErrorCode.UPGRADE_NOT_FINALIZED.nextStep()));
+    }
+    LayoutStatus layout = status.getLayout();
+    if (layout.getMovesLeft() > 0 && layout.getBlockedReason().isEmpty()) {
+      checks.add(
+          Check.ok(
+              "layout",
+              layout.getMovesLeft()
+                  + " moves are left; 'trivet cluster status' shows the progress"));
+    }
+    for (MemberShare share : layout.getMembersList()) {
+      if (share.getIsDrained()) {
+        String name = share.getMember().getName();
+        checks.add(
+            Check.warn(
+                "layout",
+                name + " is drained, so its disk is unused",
+                "run 'trivet cluster remove %s', or 'trivet cluster add --storage %s'"
+                    .formatted(name, name)));
+      }
     }
     return checks;
   }

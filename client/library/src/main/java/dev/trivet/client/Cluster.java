@@ -4,15 +4,18 @@ import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.proto.api.AddMemberRequest;
+import dev.trivet.proto.api.AddStorageMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.CloseJournalRequest;
 import dev.trivet.proto.api.CloseJournalResponse;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.DrainMemberRequest;
 import dev.trivet.proto.api.MembersResponse;
 import dev.trivet.proto.api.PromoteMemberRequest;
 import dev.trivet.proto.api.RemoveMemberRequest;
 import dev.trivet.proto.api.TransferLeaderRequest;
+import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.monitor.GetDiagnosticsRequest;
 import dev.trivet.proto.monitor.GetDiagnosticsResponse;
 import dev.trivet.proto.monitor.GetEventsRequest;
@@ -100,6 +103,50 @@ public final class Cluster {
         AdminGrpc.getAddMemberMethod(),
         AddMemberRequest.newBuilder().setName(name).setForce(force).build(),
         ADD_LIMIT);
+  }
+
+  /**
+   * Adds the waiting node as a member that holds a share of the extents, which then move in the
+   * background; {@link #status()} has the progress. For an existing member, it cancels a drain.
+   * Idempotent. Fails with {@code NO_NEWCOMER} if no such node is waiting.
+   *
+   * @param zone its zone label; empty to leave that unchanged
+   */
+  public MembersResponse addStorage(String name, String zone) {
+    return Blocking.on(addStorageAsync(name, zone, /* force= */ false));
+  }
+
+  /** {@code force} is as in {@link #add(String, boolean)}. */
+  public CompletableFuture<MembersResponse> addStorageAsync(
+      String name, String zone, boolean force) {
+    return calls.startWrite(
+        AdminGrpc.getAddStorageMemberMethod(),
+        AddStorageMemberRequest.newBuilder().setName(name).setZone(zone).setForce(force).build(),
+        ADD_LIMIT);
+  }
+
+  /**
+   * Begins to move a member's extents and vote to the others. It can be removed once {@link
+   * #status()} shows it as drained. Idempotent. Fails with {@code NO_SPACE} if the others cannot
+   * hold the data.
+   */
+  public MembersResponse drain(String name) {
+    return Blocking.on(drainAsync(name));
+  }
+
+  public CompletableFuture<MembersResponse> drainAsync(String name) {
+    return changes.startWrite(
+        AdminGrpc.getDrainMemberMethod(), DrainMemberRequest.newBuilder().setName(name).build());
+  }
+
+  /** Sets a member's zone label, or removes it if {@code zone} is empty. Idempotent. */
+  public MembersResponse setZone(String name, String zone) {
+    return Blocking.on(setZoneAsync(name, zone));
+  }
+
+  public CompletableFuture<MembersResponse> setZoneAsync(String name, String zone) {
+    return changes.startWrite(
+        AdminGrpc.getSetZoneMethod(), SetZone.newBuilder().setName(name).setZone(zone).build());
   }
 
   /** Promotes a learner that has caught up to voter. */

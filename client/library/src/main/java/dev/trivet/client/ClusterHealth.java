@@ -2,6 +2,8 @@ package dev.trivet.client;
 
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.layout.LayoutStatus;
+import dev.trivet.proto.layout.MemberShare;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +13,9 @@ public final class ClusterHealth {
 
   /**
    * Returns what keeps a cluster from being healthy. The list is empty if there is a leader, and
-   * every member is reachable, has applied {@code sinceIndex} and has all extents.
+   * every member is reachable, has applied {@code sinceIndex} and has all its extents. Moves
+   * between healthy members are no problem, and neither is a member whose copies and vote others
+   * have taken over.
    *
    * @param sinceIndex an earlier commit index; under load, members always lag behind the latest one
    */
@@ -28,7 +32,9 @@ public final class ClusterHealth {
         continue; // Waiting to join, or added but not started: not part of any quorum.
       }
       if (!member.getIsReachable()) {
-        problems.add(member.getName() + " is not reachable");
+        if (!isReplaced(member, status.getLayout())) {
+          problems.add(member.getName() + " is not reachable");
+        }
       } else if (member.getAppliedIndex() < sinceIndex) {
         problems.add(
             member.getName() + " has applied " + member.getAppliedIndex() + " of " + sinceIndex);
@@ -39,6 +45,21 @@ public final class ClusterHealth {
             member.getName() + " is missing " + member.getMissingExtents() + " extents" + lost);
       }
     }
+    for (MemberShare share : status.getLayout().getMembersList()) {
+      if (share.getMember().getIsAway() && share.getPartitions() > 0) {
+        problems.add("the copies of " + share.getMember().getName() + " are not rebuilt yet");
+      }
+    }
     return problems;
+  }
+
+  private static boolean isReplaced(MemberStatus member, LayoutStatus layout) {
+    return member.getRole().equals("LEARNER")
+        && layout.getMembersList().stream()
+            .filter(share -> share.getMember().getName().equals(member.getName()))
+            .anyMatch(
+                share ->
+                    share.getIsDrained()
+                        || (share.getMember().getIsAway() && share.getPartitions() == 0));
   }
 }

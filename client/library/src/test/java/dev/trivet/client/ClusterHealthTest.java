@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.layout.MemberShare;
 import org.junit.jupiter.api.Test;
 
 final class ClusterHealthTest {
@@ -47,6 +48,20 @@ final class ClusterHealthTest {
   @Test
   void aStatusWithoutMembersIsNotWhole() {
     assertThat(ClusterHealth.problems(of("n1"), 0)).hasSize(1);
+  }
+
+  @Test
+  void aMemberThatIsAwayIsAProblemUntilOthersHoldItsCopies() {
+    MemberStatus away = MemberStatus.newBuilder().setName("n4").setRole("LEARNER").build();
+    ClusterStatusResponse.Builder status = of("n1", GOOD, away).toBuilder();
+    MemberShare.Builder share = status.getLayoutBuilder().addMembersBuilder();
+    share.getMemberBuilder().setName("n4").setIsAway(true);
+
+    assertThat(ClusterHealth.problems(status.build(), 100)).isEmpty();
+    share.setPartitions(1);
+    assertThat(ClusterHealth.problems(status.build(), 100)).contains("n4 is not reachable");
+    assertThat(ClusterHealth.problems(status.removeMembers(1).build(), 100))
+        .containsExactly("the copies of n4 are not rebuilt yet");
   }
 
   private static ClusterStatusResponse of(String leader, MemberStatus... members) {

@@ -7,9 +7,13 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.api.MembersResponse;
 import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,12 +24,14 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "add",
-    description = "Add a node that is waiting to join: copy the data to it, then make it a voter.",
+    description = "Add a node that is waiting to join, as a voter or for its disk.",
     footer = {
-      "If a member has the same name, the node replaces it.",
+      "Without options, it copies the data to the node, then makes it a voter. If a member",
+      "has the same name, the node replaces it. Once --storage has been used, every member",
+      "holds a share of the data, and the cluster chooses its three voters itself.",
       "If the command is interrupted, check 'trivet cluster status'. Add a node that is still",
       "waiting again; finish adding a learner with 'trivet cluster promote'.",
-      "Example: trivet cluster add n4"
+      "Example: trivet cluster add --storage n4"
     })
 final class ClusterAddCommand implements Callable<Integer> {
   /** No progress is shown for an operation that finishes sooner. */
@@ -35,6 +41,11 @@ final class ClusterAddCommand implements Callable<Integer> {
   private static final long CATCH_UP_MINUTES = 10;
 
   private static final long PAUSE_MILLIS = 200;
+
+  /** How long a node that was just started may take to ask to join. */
+  private static final Duration ARRIVAL_LIMIT = Duration.ofMinutes(1);
+
+  private static final int VOTERS_WITH_A_LAYOUT = 3;
 
   /** Each attempt makes the cluster count the copies of its extents. */
   private static final long FETCH_PAUSE_MILLIS = 1_000;
@@ -49,26 +60,74 @@ final class ClusterAddCommand implements Callable<Integer> {
   private boolean staysLearner;
 
   @Option(
+      names = "--storage",
+      description =
+          "Add its disk to the capacity. Data moves in the background. Can be repeated; on a member, it cancels a drain.")
+  private boolean isStorage;
+
+  @Option(names = "--zone", paramLabel = "ZONE", description = "With --storage: its zone label.")
+  private String zone = "";
+
+  @Option(names = "--wait", description = "With --storage: wait until the data has moved.")
+  private boolean waits;
+
+  @Option(
       names = "--force",
       description = "Replace a member even if extents lose copies, and print what is lost.")
   private boolean force;
 
   @Override
   public Integer call() throws InterruptedException {
+    if (isStorage && staysLearner) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("use either --storage or --learner");
+    }
+    if (!isStorage && (waits || !zone.isEmpty())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--zone and --wait need --storage");
+    }
     try (TrivetClient client = connection.connect()) {
-      MembersResponse members = admit(client.cluster());
+      if (isStorage) {
+        addStorage(client.cluster());
+        return 0;
+      }
+      MembersResponse members = admit(client.cluster().addAsync(name, force));
       if (!staysLearner) {
         ClusterCommand.printWarnings(members, output);
         members = promote(client.cluster());
-        output.hint(name + " has caught up and is being promoted to voter");
       }
       ClusterCommand.print(members, output);
       return 0;
     }
   }
 
-  private MembersResponse admit(Cluster cluster) {
-    CompletableFuture<MembersResponse> admission = cluster.addAsync(name, force);
+  private void addStorage(Cluster cluster) throws InterruptedException {
+    MembersResponse members =
+        LayoutCalls.retry(
+            ARRIVAL_LIMIT,
+            output,
+            () -> requireReachable(admit(cluster.addStorageAsync(name, zone.strip(), force))));
+    if (waits) {
+      LayoutCalls.await(cluster, name, output, (layout, _) -> layout.getMovesLeft() == 0);
+    } else {
+      output.hint(
+          "data moves to "
+              + name
+              + " in the background; 'trivet cluster status' shows the progress");
+    }
+    ClusterCommand.print(members, output);
+  }
+
+  /** The call also succeeds for a dead member whose replacement has not asked to join yet. */
+  private MembersResponse requireReachable(MembersResponse members) {
+    List<MemberStatus> named =
+        members.getMembersList().stream().filter(member -> member.getName().equals(name)).toList();
+    if (!named.isEmpty() && named.stream().noneMatch(MemberStatus::getIsReachable)) {
+      throw ErrorCode.NO_NEWCOMER.exception(
+          name + " is a member, but it is unreachable, and no node has replaced it");
+    }
+    return members;
+  }
+
+  private MembersResponse admit(CompletableFuture<MembersResponse> admission) {
     CompletableFuture.delayedExecutor(QUIET_SECONDS, TimeUnit.SECONDS)
         .execute(
             () -> {
@@ -86,10 +145,12 @@ final class ClusterAddCommand implements Callable<Integer> {
     long fewestMissing = Long.MAX_VALUE;
     while (true) {
       try {
-        return cluster.promote(name);
+        MembersResponse members = cluster.promote(name);
+        output.hint(name + " has caught up and is being promoted to voter");
+        return members;
       } catch (TrivetException e) {
         if (!mayPass(e.code())) {
-          throw e;
+          return membersIfNoVoterIsNeeded(cluster).orElseThrow(() -> e);
         }
         if (e.code() == ErrorCode.COPIES_MISSING) {
           long missing = missingExtents(cluster);
@@ -114,6 +175,18 @@ final class ClusterAddCommand implements Callable<Integer> {
       }
       Thread.sleep(PAUSE_MILLIS);
     }
+  }
+
+  /** A cluster with a layout rejects a fourth voter. The node then has its place as a learner. */
+  private Optional<MembersResponse> membersIfNoVoterIsNeeded(Cluster cluster) {
+    ClusterStatusResponse status = cluster.status();
+    List<MemberStatus> members = status.getMembersList();
+    long voters = members.stream().filter(member -> member.getRole().equals("VOTER")).count();
+    return status.hasLayout()
+            && voters >= VOTERS_WITH_A_LAYOUT
+            && members.stream().anyMatch(member -> member.getName().equals(name))
+        ? Optional.of(MembersResponse.newBuilder().addAllMembers(members).build())
+        : Optional.empty();
   }
 
   /** How many extents the learner has yet to fetch; the largest value if that is unknown. */

@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
       ClusterStatusCommand.class,
       ClusterEventsCommand.class,
       ClusterAddCommand.class,
+      ClusterDrainCommand.class,
       ClusterSetCommand.class,
       ClusterFinalizeCommand.class
     })
@@ -57,7 +58,10 @@ public final class ClusterCommand {
   @Command(
       name = "remove",
       description = "Remove a member. It can only rejoin as a new member.",
-      footer = "Example: trivet cluster remove n2")
+      footer = {
+        "If the data is spread over the members, run 'trivet cluster drain NAME' first.",
+        "Example: trivet cluster remove n2"
+      })
   int remove(
       @Mixin Connection connection,
       @Mixin Output output,
@@ -67,6 +71,18 @@ public final class ClusterCommand {
               description = "Remove it even if extents lose copies, and print what is lost.")
           boolean force) {
     return change(connection, output, cluster -> cluster.remove(name, force));
+  }
+
+  @Command(
+      name = "zone",
+      description = "Set a member's zone label. Copies and voters are kept in different zones.",
+      footer = "Example: trivet cluster zone n1 rack-a")
+  int zone(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Parameters(paramLabel = NAME, description = "The member.") String name,
+      @Parameters(paramLabel = "ZONE", description = "The label; '' removes it.") String zone) {
+    return change(connection, output, cluster -> cluster.setZone(name, zone.strip()));
   }
 
   @Command(

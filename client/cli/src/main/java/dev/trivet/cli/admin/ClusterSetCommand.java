@@ -7,6 +7,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.ClusterSettings;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -22,10 +23,17 @@ import picocli.CommandLine.Parameters;
       "                 role. open: every user may use all of them.",
       "trash-retention  How long removed volumes are kept, as 24h (default) or 7d.",
       "                 0 destroys them at once.",
+      "heal-after       How long a member may be unreachable before others take over its",
+      "                 data and vote, as 30m (default). 0 means never.",
+      "move-rate        Bytes per second that each member receives when data moves, as",
+      "                 32m (default). 0 means no limit.",
+      "The last two apply, and are listed, after 'trivet cluster add --storage'.",
       "Example: trivet cluster set trash-retention 7d"
     })
 final class ClusterSetCommand implements Callable<Integer> {
   private static final Duration PLAUSIBLE_RETENTION = Duration.ofMinutes(10);
+  private static final Duration PLAUSIBLE_HEAL_DELAY = Duration.ofMinutes(2);
+  private static final long MIB = 1 << 20;
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
@@ -42,18 +50,32 @@ final class ClusterSetCommand implements Callable<Integer> {
     try (TrivetClient client = connection.connect()) {
       ClusterSettings all =
           change == null ? client.settings().get() : client.settings().change(change);
-      long millis = all.getTrashRetentionMillis();
-      String retention =
-          millis % 3_600_000 == 0
-              ? millis / 3_600_000 + "h"
-              : millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
-      List<String> lines =
-          List.of(
-              "storage-access " + (all.getIsStorageOpen() ? "open" : "owner"),
-              "trash-retention " + retention);
+      List<String> lines = new ArrayList<>();
+      lines.add("storage-access " + (all.getIsStorageOpen() ? "open" : "owner"));
+      lines.add("trash-retention " + duration(all.getTrashRetentionMillis()));
+      boolean isAboutMoves =
+          change != null && (change.hasHealAfterMillis() || change.hasMoveBytesPerSecond());
+      if (isAboutMoves && !all.hasHealAfterMillis()) {
+        // An older node ignores the fields that it does not know.
+        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
+            "the cluster does not have the setting " + name + " yet");
+      }
+      if (isAboutMoves || (all.hasHealAfterMillis() && client.cluster().status().hasLayout())) {
+        long rate = all.getMoveBytesPerSecond();
+        lines.add("heal-after " + duration(all.getHealAfterMillis()));
+        lines.add(
+            "move-rate " + (rate > 0 && rate % MIB == 0 ? rate / MIB + "m" : Long.toString(rate)));
+      }
       output.show(() -> all, () -> lines, () -> lines.forEach(output::line));
       return 0;
     }
+  }
+
+  private static String duration(long millis) {
+    if (millis % 3_600_000 == 0) {
+      return millis / 3_600_000 + "h";
+    }
+    return millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
   }
 
   private ClusterSettings change() {
@@ -64,11 +86,17 @@ final class ClusterSetCommand implements Callable<Integer> {
           change.setTrashRetentionMillis(
               Quantities.duration("trash-retention", value, PLAUSIBLE_RETENTION, output::hint)
                   .toMillis());
+      case "heal-after" ->
+          change.setHealAfterMillis(
+              Quantities.duration("heal-after", value, PLAUSIBLE_HEAL_DELAY, output::hint)
+                  .toMillis());
+      case "move-rate" ->
+          change.setMoveBytesPerSecond(Quantities.rate("move-rate", value, output::hint));
       default ->
           throw ErrorCode.INVALID_ARGUMENT.exception(
               "unknown setting '"
                   + name
-                  + "'; the settings are storage-access and trash-retention");
+                  + "'; the settings are storage-access, trash-retention, heal-after and move-rate");
     }
     return change.build();
   }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     footer = {
       "-o value prints the leader's name.",
       "Exits with 0 if any node responds. With --wait-healthy, exits with 0 once there is a",
-      "leader and every member is reachable, has caught up and has all extents, or with 7",
+      "leader and every member is reachable, has caught up and has its extents, or with 7",
       "on timeout.",
       "Example: trivet cluster status --wait-healthy 60"
     })
@@ -108,6 +108,9 @@ final class ClusterStatusCommand implements Callable<Integer> {
                 status.getFeatureLevel(),
                 status.getAnsweringMember()));
     printMembers(status.getMembersList(), output);
+    if (status.hasLayout()) {
+      LayoutTable.print(status, output);
+    }
     printBackup(status.getBackup());
     printVerdict(status);
   }

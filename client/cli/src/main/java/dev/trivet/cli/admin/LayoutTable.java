@@ -1,0 +1,86 @@
+package dev.trivet.cli.admin;
+
+import static dev.trivet.cli.output.ProgressBar.size;
+
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.layout.LayoutMember;
+import dev.trivet.proto.layout.LayoutStatus;
+import dev.trivet.proto.layout.MemberShare;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Each member's share of the extents, and the progress of moves, for people. */
+final class LayoutTable {
+  private static final int PARTITIONS = 256;
+
+  private LayoutTable() {}
+
+  static void print(ClusterStatusResponse status, Output output) {
+    Map<String, String> available = new HashMap<>();
+    for (MemberStatus member : status.getMembersList()) {
+      if (member.getIsReachable()) {
+        available.put(member.getName(), size(member.getDiskAvailableBytes()));
+      }
+    }
+    Table table = new Table("STORAGE", "ZONE", "STATE", "SHARE", "TARGET", "HOLDS", "AVAILABLE");
+    for (MemberShare share : status.getLayout().getMembersList()) {
+      LayoutMember member = share.getMember();
+      table.row(
+          member.getName(),
+          member.getZone().isEmpty() ? "-" : member.getZone(),
+          state(share),
+          percent(share.getPartitions()),
+          percent(share.getTargetPartitions()),
+          size(share.getHeldBytes()),
+          available.getOrDefault(member.getName(), "-"));
+    }
+    table.print(output);
+    output.line(
+        "data: %s in three copies, room for %s more"
+            .formatted(
+                size(status.getLayout().getDataBytes()),
+                size(status.getSpace().getAvailableBytes())));
+    output.line(progress(status.getLayout()));
+  }
+
+  static String progress(LayoutStatus layout) {
+    String text =
+        layout.getMovesLeft() == 0
+            ? "moves: none"
+            : "moves: %d of %d done, %s left"
+                .formatted(
+                    layout.getMovesDone(),
+                    layout.getMovesDone() + layout.getMovesLeft(),
+                    size(layout.getBytesLeft()));
+    if (!layout.getBlockedReason().isEmpty()) {
+      return text + "; BLOCKED: " + layout.getBlockedReason();
+    }
+    return layout.getSecondsLeft() == 0 ? text : text + ", about " + time(layout.getSecondsLeft());
+  }
+
+  private static String state(MemberShare share) {
+    if (share.getMember().getIsDraining()) {
+      return share.getIsDrained() ? "drained" : "draining";
+    }
+    if (share.getMember().getIsAway()) {
+      return "AWAY";
+    }
+    return share.getIncomingPartitions() > 0 ? "filling" : "active";
+  }
+
+  /** Rounds up, so that only an empty member shows 0. */
+  private static String percent(int partitions) {
+    return Math.ceilDiv(100 * partitions, PARTITIONS) + "%";
+  }
+
+  private static String time(long seconds) {
+    if (seconds < 120) {
+      return seconds + " s";
+    }
+    long minutes = Math.ceilDiv(seconds, 60);
+    return minutes < 120 ? minutes + " min" : minutes / 60 + " h " + minutes % 60 + " min";
+  }
+}
