@@ -232,6 +232,20 @@ tests:
         eval_time: 75m
         exp_samples: []
 
+  - name: moves progress for three hours and then stall
+    interval: 1m
+    input_series:
+      - {series: 'trivet_is_leader{job="trivet", instance="n1"}', values: 1x360}
+      - {series: 'trivet_layout_remaining_moves{job="trivet", instance="n1"}', values: 192-1x180 12x180}
+    promql_expr_test:
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 4h
+        exp_samples: []
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 6h
+        exp_samples:
+          - {labels: '{alertname="TrivetMovesStalled"}', value: 1}
+
   - name: a backup may be a day old
     interval: 1m
     input_series:

@@ -28,7 +28,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is down. Another failure stops the cluster."
+          summary: "{{ $labels.instance }} is down. Another failure may stop the cluster."
           runbook: docs/how-to/troubleshooting.md#a-node-is-down
 
       - alert: TrivetNodeUnreachable
@@ -164,6 +164,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks {{ $value }} extents."
           runbook: docs/how-to/troubleshooting.md#copies-are-missing
+
+      - alert: TrivetMovesStalled
+        expr: max by (job) (trivet_layout_remaining_moves > 0 and changes(trivet_layout_remaining_moves[10m]) == 0 and on (job, instance) trivet_is_leader == 1)
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} moves are left, and none has finished for two hours."
+          runbook: docs/how-to/troubleshooting.md#data-does-not-move
 
       - alert: TrivetCopiesDamaged
         expr: trivet_damaged_extents > 0

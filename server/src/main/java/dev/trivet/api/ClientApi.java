@@ -318,7 +318,7 @@ public final class ClientApi implements AutoCloseable {
             floors.clusterId(),
             monitoring.around("console", interceptors));
     watches.start();
-    monitoring.export(() -> admin.currentStatus().getVerdict());
+    monitoring.exportStatus(admin::currentStatus);
     monitoring.start();
     return new ClientApi(
         new Served(

@@ -10,6 +10,8 @@ import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
+import dev.trivet.proto.layout.MemberShare;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Answers "is my data safe, and can I lose a server now?" from a cluster's status. The console, the
@@ -32,6 +35,10 @@ public final class ClusterVerdict {
 
   private final ClusterStatusResponse status;
   private final List<MemberStatus> voters;
+
+  /** The names that hold or receive a partition. Empty without a layout. */
+  private final Set<String> holders = new LinkedHashSet<>();
+
   private final int majority;
   private final long newestIndex;
   private final long lostExtents;
@@ -39,6 +46,11 @@ public final class ClusterVerdict {
   private ClusterVerdict(ClusterStatusResponse status) {
     this.status = status;
     voters = status.getMembersList().stream().filter(m -> m.getRole().equals("VOTER")).toList();
+    for (MemberShare share : status.getLayout().getMembersList()) {
+      if (share.getPartitions() + share.getIncomingPartitions() > 0) {
+        holders.add(share.getMember().getName());
+      }
+    }
     majority = voters.size() / 2 + 1;
     newestIndex = voters.stream().mapToLong(MemberStatus::getAppliedIndex).max().orElse(0);
     lostExtents = status.getMembersList().stream().mapToLong(this::lostExtents).max().orElse(0);
@@ -64,12 +76,17 @@ public final class ClusterVerdict {
       // Nothing else is added: the login page shows this verdict to every visitor.
       return verdict(outage.get().getText(), List.of(outage.get())).setHasQuorum(false).build();
     }
-    List<Finding> unready = voters.stream().flatMap(voter -> problem(voter).stream()).toList();
+    List<Finding> unready =
+        Stream.concat(voters.stream().map(this::problem), holders.stream().map(this::holderProblem))
+            .flatMap(Optional::stream)
+            .distinct()
+            .toList();
     List<Finding> findings = new ArrayList<>(damage(alarms));
     blockedVolumes.stream().distinct().map(Findings::ofBlockedJournal).forEach(findings::add);
     unreachableCopies(unready).ifPresent(findings::add);
     findings.addAll(unready);
     tooFewVoters().ifPresent(findings::add);
+    Findings.ofMoves(status.getLayout()).ifPresent(findings::add);
     findings.addAll(Findings.ofSpace(status, alarms.isOutOfSpace()));
     findings.addAll(Findings.ofBackups(status.getBackup(), status.getClockMillis()));
     status.getMembersList().forEach(member -> joining(member).ifPresent(findings::add));
@@ -78,7 +95,7 @@ public final class ClusterVerdict {
   }
 
   private String summary(List<Finding> findings, List<Finding> unready) {
-    int spare = voters.size() - unready.size() - majority;
+    int spare = spareServers();
     String servers = spare == 1 ? "any one server" : "any " + spare + " servers";
     if (findings.isEmpty()) {
       return "Your data is safe, and you can lose " + servers + " now";
@@ -90,6 +107,16 @@ public final class ClusterVerdict {
     return spare >= 1
         ? first.getText() + ", but you can lose " + servers + " now"
         : "Your data is available, but you cannot lose a server now: " + texts(unready);
+  }
+
+  /** How many servers may fail while the voters, and each partition's holders, keep a majority. */
+  private int spareServers() {
+    int spareVoters = names(voters, voter -> problem(voter).isEmpty()).size() - majority;
+    if (!status.hasLayout()) {
+      return spareVoters;
+    }
+    return Math.min(
+        spareVoters, holders.stream().allMatch(name -> holderProblem(name).isEmpty()) ? 1 : 0);
   }
 
   private Optional<Finding> outage() {
@@ -148,9 +175,12 @@ public final class ClusterVerdict {
   }
 
   private Optional<Finding> unreachableCopies(List<Finding> unready) {
-    if (voters.stream().allMatch(MemberStatus::getIsReachable)
-        || voters.stream().noneMatch(this::isCopying)
-        || voters.size() - unready.size() >= majority) {
+    boolean isShort =
+        status.hasLayout()
+            ? status.getLayout().getHolderSetsList().stream()
+                .anyMatch(set -> isShortOfCopies(set.getHoldersList()))
+            : isShortOfCopies(names(voters, _ -> true));
+    if (!isShort) {
       return Optional.empty();
     }
     return Optional.of(
@@ -160,15 +190,50 @@ public final class ClusterVerdict {
             "do not stop another node or empty a data directory"));
   }
 
+  /** Whether the members that should hold the same extents may lack a majority of the copies. */
+  private boolean isShortOfCopies(List<String> names) {
+    int needed = names.size() / 2 + 1;
+    List<MemberStatus> reachable =
+        names.stream()
+            .flatMap(name -> member(name).stream())
+            .filter(MemberStatus::getIsReachable)
+            .toList();
+    return reachable.size() < needed
+        || (reachable.size() < names.size()
+            && reachable.stream().anyMatch(this::isCopying)
+            && names(reachable, member -> problem(member).isEmpty()).size() < needed);
+  }
+
+  /** Leaves out a node of the same name that is waiting to join. */
+  private Optional<MemberStatus> member(String name) {
+    return status.getMembersList().stream()
+        .filter(member -> member.getName().equals(name) && !member.getRole().equals("WAITING"))
+        .findFirst();
+  }
+
+  private Optional<Finding> holderProblem(String name) {
+    Optional<MemberStatus> member = member(name);
+    return member.isPresent()
+        ? problem(member.get())
+        : Optional.of(
+            warning(
+                Kind.MEMBER_DOWN,
+                "the copies of the former member " + name + " are not rebuilt yet",
+                "follow the moves with 'trivet cluster status'"));
+  }
+
   /** Why a member could not take over now; empty if it could. */
   private Optional<Finding> problem(MemberStatus member) {
     String name = member.getName();
     if (!member.getIsReachable()) {
+      boolean isUnused = status.hasLayout() && !holders.contains(name) && !voters.contains(member);
+      String otherwise =
+          isUnused
+              ? "run 'trivet cluster remove " + name + "': it holds no data and no vote"
+              : "check its network";
       return Optional.of(
           warning(
-              Kind.MEMBER_DOWN,
-              name + " is unreachable",
-              "start " + name + ", or check its network"));
+              Kind.MEMBER_DOWN, name + " is unreachable", "start " + name + ", or " + otherwise));
     }
     boolean isLagging = newestIndex - member.getAppliedIndex() > MAX_LAG_ENTRIES;
     if (isLagging || isCopying(member)) {
@@ -201,15 +266,23 @@ public final class ClusterVerdict {
 
   private Optional<Finding> joining(MemberStatus member) {
     return switch (member.getRole()) {
-      case "LEARNER" -> problem(member);
+      case "LEARNER" -> holders.contains(member.getName()) ? Optional.empty() : problem(member);
       case "WAITING" ->
           Optional.of(
               warning(
                   Kind.MEMBER_WAITING,
                   member.getName() + " is waiting to join",
-                  "run 'trivet cluster add " + member.getName() + "'"));
+                  "run 'trivet cluster add "
+                      + member.getName()
+                      + (isFurtherServer(member) ? " --storage'" : "'")));
       default -> Optional.empty();
     };
+  }
+
+  private boolean isFurtherServer(MemberStatus waiting) {
+    return voters.size() == 3
+        && status.getFeatureLevel() >= FeatureLevel.LAYOUT
+        && member(waiting.getName()).isEmpty();
   }
 
   private static List<String> names(List<MemberStatus> members, Predicate<MemberStatus> filter) {

@@ -7,13 +7,15 @@ import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.console.Verdict.Level;
+import dev.trivet.proto.layout.LayoutStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * The verdict's findings about disk space, backups and journals. The thresholds are those of the
- * alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and {@code TrivetBackupTooOld}.
+ * The verdict's findings about disk space, moves, backups and journals. The thresholds are those of
+ * the alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and {@code TrivetBackupTooOld}.
  */
 final class Findings {
   /** A write that does not fit is rejected and removed, so a full disk keeps a few bytes. */
@@ -25,12 +27,15 @@ final class Findings {
   private static final Duration MAX_BACKUP_AGE = Duration.ofHours(26);
 
   private static final String FREE_SPACE =
-      "delete data or snapshots, empty the trash with 'trivet volume purge --all', or enlarge the disks";
+      "delete data or snapshots, empty the trash with 'trivet volume purge --all', enlarge the disks, or add a server";
   private static final String BACK_UP = "run 'trivet backup create' at least once a day";
 
   private Findings() {}
 
   static List<Finding> ofSpace(ClusterStatusResponse status, boolean hasAlarm) {
+    // With a layout, new data avoids a full member as long as three others have room.
+    boolean hasRoomElsewhere =
+        status.hasLayout() && status.getSpace().getAvailableBytes() >= FULL_BYTES;
     List<String> full = new ArrayList<>();
     List<String> low = new ArrayList<>();
     for (MemberStatus member : status.getMembersList()) {
@@ -38,7 +43,7 @@ final class Findings {
         continue;
       }
       if (member.getDiskAvailableBytes() < FULL_BYTES) {
-        full.add(member.getName());
+        (hasRoomElsewhere ? low : full).add(member.getName());
       } else if (member.getDiskAvailableBytes() < member.getDiskTotalBytes() / LOW_DISK_PARTS) {
         low.add(member.getName());
       }
@@ -62,6 +67,16 @@ final class Findings {
 
   private static String disksAre(List<String> members) {
     return (members.size() == 1 ? "disk of %s is" : "disks of %s are").formatted(join(members));
+  }
+
+  static Optional<Finding> ofMoves(LayoutStatus layout) {
+    return layout.getBlockedReason().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            warning(
+                Kind.MOVES_BLOCKED,
+                "Data cannot move (" + layout.getBlockedReason() + ")",
+                "start the members that are down, delete data, or add a server with 'trivet cluster add --storage NAME'"));
   }
 
   static List<Finding> ofBackups(BackupStatus backups, long nowMillis) {

@@ -18,6 +18,7 @@ import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.metrics.ProcessMetrics;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.monitor.Event;
 import dev.trivet.proto.monitor.NodeDiagnostics;
@@ -66,6 +67,7 @@ public final class Monitoring implements AutoCloseable {
   private final ClusterEvents events;
   private final MemberProbe members;
   private final VerdictMetrics verdict = new VerdictMetrics();
+  private final LayoutMetrics layout = new LayoutMetrics();
   private final List<MetricSource> sources = new CopyOnWriteArrayList<>();
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -116,6 +118,7 @@ public final class Monitoring implements AutoCloseable {
             events,
             members,
             verdict,
+            layout,
             audit));
   }
 
@@ -132,6 +135,16 @@ public final class Monitoring implements AutoCloseable {
   /** Exports this verdict, which is computed with every sample. It may block for a second. */
   public void export(Supplier<Verdict> source) {
     verdict.follow(source);
+  }
+
+  /** Like {@link #export}, and also exports the layout. */
+  public void exportStatus(Supplier<ClusterStatusResponse> source) {
+    export(
+        () -> {
+          ClusterStatusResponse status = source.get();
+          layout.update(status);
+          return status.getVerdict();
+        });
   }
 
   /** Adds metrics to every later scrape. */

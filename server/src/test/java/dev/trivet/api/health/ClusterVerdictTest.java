@@ -95,6 +95,45 @@ final class ClusterVerdictTest {
         .containsExactly(kinds == null ? new String[0] : kinds.split(" "));
   }
 
+  /** The first three members vote. "124" is a holder set, and "123>4" one that n4 is receiving. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          up up up up up        | 123 345 | OK       | you can lose any one server now.
+          up up up up           | 123>4   | OK       | you can lose any one server now.
+          up up up down         | 123>4   | WARNING  | you cannot lose a server now: n4 is unreachable.
+          up up up down         | 123 124 | WARNING  | you cannot lose a server now: n4 is unreachable.
+          up up down up         | 123 124 | WARNING  | you cannot lose a server now: n3 is unreachable.
+          up up down up         | 124     | WARNING  | you cannot lose a server now: n3 is unreachable.
+          up up up copying      | 123 124 | WARNING  | you cannot lose a server now: n4 is still copying
+          up up up down         | 123     | WARNING  | n4 is unreachable, but you can lose any one server
+          up up up              | 123 124 | WARNING  | cannot lose a server now: the copies of the former member n4
+          up up up down down    | 124 135 | WARNING  | you cannot lose a server now
+          up up up down down    | 123 145 | CRITICAL | fewer than two reachable copies
+          up up up down copying | 123 145 | CRITICAL | fewer than two reachable copies
+          up up up full         | 123 124 | WARNING  | The disk of n4 is nearly full, but you can lose
+          """)
+  void withALayoutTheHoldersCountAsWellAsTheVoters(
+      String members, String sets, Level level, String summary) {
+    Verdict verdict = ClusterVerdict.of(spread(members, sets).build(), NO_ALARMS);
+
+    assertThat(verdict.getSummary()).contains(summary);
+    assertThat(verdict.getLevel()).isEqualTo(level);
+    assertThat(verdict.getFindingsList()).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aLayoutWithoutRoomIsOutOfSpaceAndReportsItsBlockedMoves() {
+    ClusterStatusResponse.Builder status = spread("full full up up", "123 124").clearSpace();
+    status.getLayoutBuilder().setBlockedReason("n1 has no room");
+
+    assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList())
+        .map(Finding::getKind)
+        .containsExactly(Finding.Kind.NO_SPACE, Finding.Kind.MOVES_BLOCKED);
+  }
+
   @Test
   void nobodyIsToldToWaitForACopyOfLostData() {
     Verdict verdict = ClusterVerdict.of(status("lost lost lost").build(), NO_ALARMS);
@@ -134,6 +173,28 @@ final class ClusterVerdictTest {
         .contains("n3 is unreachable.", "The disk of n1 is nearly full.");
     assertThat(corrupt.getSummary()).contains("CORRUPT");
     assertThat(corrupt.getLevel()).isEqualTo(full.getLevel()).isEqualTo(Level.CRITICAL);
+  }
+
+  private static ClusterStatusResponse.Builder spread(String members, String sets) {
+    ClusterStatusResponse.Builder status = status(members);
+    status.getMembersBuilderList().stream().skip(3).forEach(member -> member.setRole("LEARNER"));
+    status.getSpaceBuilder().setAvailableBytes(GIB);
+    for (String set : sets.split(" ", -1)) {
+      status
+          .getLayoutBuilder()
+          .addHolderSetsBuilder()
+          .addAllHolders(set.chars().limit(3).mapToObj(digit -> "n" + (char) digit).toList());
+    }
+    for (int n = 1; n <= 5; n++) {
+      status
+          .getLayoutBuilder()
+          .addMembersBuilder()
+          .setPartitions(sets.replaceAll(">.", "").contains(Integer.toString(n)) ? 1 : 0)
+          .setIncomingPartitions(sets.contains(">" + n) ? 1 : 0)
+          .getMemberBuilder()
+          .setName("n" + n);
+    }
+    return status;
   }
 
   /** With a recent backup. The first member is the leader. */

@@ -5,10 +5,10 @@ import { Card, Muted } from "./basics.js";
 /** @typedef {import("../lib/api.js").Message} Message */
 
 /**
- * What takes the space, and what is left on the fullest node.
- * @param {{capacity: Message, space: Message}} props a Capacity and a ClusterSpace
+ * What takes the space, and what is left.
+ * @param {{capacity: Message, space: Message, isSpread: boolean}} props a Capacity and a ClusterSpace
  */
-export function Capacity({ capacity, space }) {
+export function Capacity({ capacity, space, isSpread }) {
   const part = (title, noun, field = noun) => ({
     title,
     kind: field,
@@ -24,7 +24,7 @@ export function Capacity({ capacity, space }) {
       title: "Available",
       kind: "available",
       bytes: Number(space.availableBytes),
-      note: `of a ${size(space.totalBytes)} disk`,
+      note: isSpread ? `of ${size(space.totalBytes)}` : `of a ${size(space.totalBytes)} disk`,
     },
   ].filter(Boolean);
   const total = parts.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -39,7 +39,14 @@ export function Capacity({ capacity, space }) {
     );
   return h(
     Card,
-    { title: "Capacity", tools: h(Muted, null, "Every node stores all of it") },
+    {
+      title: "Capacity",
+      tools: h(
+        Muted,
+        null,
+        isSpread ? "Three copies, spread over the nodes" : "Every node stores all of it",
+      ),
+    },
     h("div", { class: "capacity bar", "aria-hidden": true }, parts.map(segment)),
     h("dl", { class: "capacity facts tiles" }, parts.map(tile)),
   );

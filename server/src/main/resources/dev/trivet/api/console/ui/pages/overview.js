@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { Badge, Card, Facts, Meter, Muted, Name, Time } from "../components/basics.js";
 import { Capacity } from "../components/capacity.js";
 import { ActivityCharts } from "../components/chart.js";
+import { Moves, shareFacts } from "../components/shares.js";
 import { Table } from "../components/table.js";
 import { call } from "../lib/api.js";
 import { count, plural, size } from "../lib/format.js";
@@ -41,9 +42,10 @@ export function OverviewPage({ overview: { status: current, capacity }, error })
     h(
       "div",
       { class: error ? "grid stale" : "grid" },
-      members.map((member) => h(NodeCard, { member, newestIndex })),
+      members.map((member) => h(NodeCard, { member, newestIndex, layout: current.layout })),
     ),
-    h(Capacity, { capacity, space: current.space }),
+    current.layout && h(Moves, { layout: current.layout }),
+    h(Capacity, { capacity, space: current.space, isSpread: Boolean(current.layout) }),
     h(ActivityCharts),
     h(Events, { node: current.answeringMember }),
     h(
@@ -54,9 +56,10 @@ export function OverviewPage({ overview: { status: current, capacity }, error })
   ];
 }
 
-/** @param {{member: Message, newestIndex: number}} props */
-function NodeCard({ member, newestIndex }) {
+/** @param {{member: Message, newestIndex: number, layout?: Message}} props */
+function NodeCard({ member, newestIndex, layout }) {
   const isMember = member.role === "VOTER" || member.role === "LEARNER";
+  const share = isMember && layout?.members.find((each) => each.member.name === member.name);
   const isDown = isMember && !member.isReachable;
   const badge = isDown
     ? h(Badge, { tone: "critical" }, "Unreachable")
@@ -78,6 +81,8 @@ function NodeCard({ member, newestIndex }) {
         ["Address", member.clientAddress || member.peerAddress],
         ["Version", known(member.version || h(Muted, null, "Not reported"))],
         ["Lag", known(lag > 0 ? `${count(lag)} ${lag === 1 ? "entry" : "entries"}` : "None")],
+        member.zone && ["Zone", member.zone],
+        ...(share ? shareFacts(share) : []),
         toCopy > 0 && ["Still to copy", plural(toCopy, "extent")],
         lost > 0 && ["Lost", h("span", { class: "critical toned" }, plural(lost, "extent"))],
         [
