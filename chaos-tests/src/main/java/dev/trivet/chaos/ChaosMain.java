@@ -68,6 +68,16 @@ public final class ChaosMain {
               "ROUNDS DIR",
               "check that a write on one disk is not acknowledged"),
           new Subcommand(
+              "scale-out",
+              "scaleout.ScaleOut",
+              "DISK_MIB DIR",
+              "fill, add, drain and destroy nodes under load; needs root"),
+          new Subcommand(
+              "capacity",
+              "scaleout.CapacityBench",
+              "DISK_MIB DIR",
+              "measure capacity and moves at 3, 4 and 6 nodes; needs root"),
+          new Subcommand(
               "clients",
               "scenario.Clients",
               "ENDPOINTS",

@@ -28,16 +28,21 @@ public final class Disk {
    * @param program {@code faults/disk}
    * @param folder the node's directory
    */
-  Disk(Path program, Path folder) {
+  public Disk(Path program, Path folder) {
     this.program = program;
     this.folder = folder;
   }
 
   void make() throws IOException {
-    var _ = Programs.run(program.toString(), "make", folder.toString(), SIZE);
+    make(SIZE);
   }
 
-  void remove() throws IOException {
+  /** Creates and mounts it, with a size such as 768M. */
+  public void make(String size) throws IOException {
+    var _ = Programs.run(program.toString(), "make", folder.toString(), size);
+  }
+
+  public void remove() throws IOException {
     var _ = Programs.run(program.toString(), "remove", folder.toString());
   }
 
