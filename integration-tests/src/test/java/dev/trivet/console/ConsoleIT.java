@@ -9,9 +9,12 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.Operations;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.PutBlobHeader;
+import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthUserAddRequest;
 import dev.trivet.proto.etcd.RequestOp;
@@ -146,6 +149,22 @@ final class ConsoleIT {
     user.click("Undelete cycle");
     user.submit("Undelete");
     assertThat(root.volumes().get("cycle").getQuotaBytes()).isEqualTo(2L << 30);
+  }
+
+  @Test
+  void aLapsedMountIsMarked() {
+    root.volumes().create("silent", 0, false);
+    OpenSessionRequest.Builder open =
+        OpenSessionRequest.newBuilder().setVolume("silent").setHolder("web-9").setTtlMillis(1000);
+    open.getLeaseBuilder().setMillis(1000);
+    var _ = VolumesGrpc.newBlockingStub(root.channel()).openSession(open.build());
+    eventually().until(() -> MountStates.isAnyLapsed(root.volumes().get("silent")));
+
+    for (String page : List.of("volume?name=silent", "volumes")) {
+      user.open(page);
+      user.sees("web-9", "Lapsed");
+    }
+    root.volumes().delete("silent", true);
   }
 
   @Test

@@ -3,13 +3,17 @@ package dev.trivet.mount;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.client.volumes.MountStates;
 import dev.trivet.local.CommandRun;
+import dev.trivet.proto.api.OpenSessionRequest;
+import dev.trivet.proto.api.VolumesGrpc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -43,6 +47,19 @@ final class DataCommandsIT {
   @AfterAll
   static void stop() throws IOException {
     node.close();
+  }
+
+  @Test
+  void aLapsedMountIsMarked() {
+    var _ = node.client().volumes().create("silent", 0, false);
+    OpenSessionRequest open =
+        VolumeSession.request("silent", "web-9, test", Duration.ofSeconds(1)).build();
+    var _ = VolumesGrpc.newBlockingStub(node.client().channel()).openSession(open);
+
+    node.expireUntil(() -> MountStates.isAnyLapsed(node.client().volumes().get("silent")));
+
+    assertThat(run("volume ls").out()).containsPattern("silent .* lapsed .* web-9");
+    assertThat(run("volume inspect silent").out()).contains("web-9, test (lapsed at ");
   }
 
   @Test

@@ -5,10 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.proto.api.RenewSessionRequest;
+import dev.trivet.proto.api.SessionResponse;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,6 +33,38 @@ final class VolumeSessionTest {
 
       assertThat(id).isNotZero();
       assertThat(cluster.calls()).containsExactly("open " + id, "open " + id, "renew " + id);
+    }
+  }
+
+  @Test
+  void aCallThatHasWaitedForMinutesFailsOnlyIfRenewalsStayRejected() throws IOException {
+    GrantedSessions rejecting =
+        new GrantedSessions() {
+          @Override
+          public void renewSession(
+              RenewSessionRequest request, StreamObserver<SessionResponse> observer) {
+            observer.onError(Status.UNAUTHENTICATED.asRuntimeException());
+          }
+        };
+    AtomicLong now = new AtomicLong();
+    AtomicInteger polls = new AtomicInteger();
+    try (SmallNode node = SmallNode.with(rejecting);
+        TrivetClient client = TrivetClient.connect(List.of(node.endpoint()));
+        VolumeSession session =
+            VolumeSession.open(
+                client.channel(), "volume", "test", Duration.ofMinutes(5), now::get)) {
+      now.addAndGet(Duration.ofMinutes(5).toNanos());
+
+      boolean isCertain =
+          session.awaitCertain(
+              () -> {
+                polls.incrementAndGet();
+                now.addAndGet(Duration.ofMinutes(2).toNanos());
+                return session.renewNow();
+              });
+
+      assertThat(isCertain).isFalse();
+      assertThat(polls).as("rejections before the call failed").hasValueGreaterThan(1);
     }
   }
 

@@ -28,10 +28,12 @@ public class ClientSession implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final CountDownLatch renewalsEnded = new CountDownLatch(1);
   private volatile boolean isGivenBack;
-  private volatile boolean isRenewalRejected;
   private volatile int featureLevel;
   private volatile long renewedNanos;
   private volatile SessionGrant lastGrant;
+
+  /** Since when renewals have been rejected without a break; null if the last one was not. */
+  private volatile @Nullable Long rejectedNanos;
 
   /**
    * Creates a session, which must be started before any other use.
@@ -76,11 +78,9 @@ public class ClientSession implements AutoCloseable {
    * @return false if it is over, the wait was cancelled, or renewals keep being rejected
    */
   public boolean awaitCertain(BooleanSupplier isCancelled) {
-    long began = System.nanoTime();
+    long began = clock.now();
     while (!clock.awaitCertain(SessionGrant.RETRY_PAUSE)) {
-      boolean isHopeless =
-          isRenewalRejected && System.nanoTime() - began > SessionRetries.PATIENCE.toNanos();
-      if (clock.isOver() || clock.hasGivenUp() || isHopeless || isCancelled.getAsBoolean()) {
+      if (clock.isOver() || clock.hasGivenUp() || isHopeless(began) || isCancelled.getAsBoolean()) {
         return false;
       }
       if (Thread.currentThread().isInterrupted()) {
@@ -88,6 +88,14 @@ public class ClientSession implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  /** One rejection proves nothing: the token of a mount that was cut off for long has expired. */
+  private boolean isHopeless(long beganNanos) {
+    Long rejected = rejectedNanos;
+    long now = clock.now();
+    return rejected != null
+        && Math.min(now - rejected, now - beganNanos) > SessionRetries.PATIENCE.toNanos();
   }
 
   /** From now on an outage is waited out for {@link SessionRetries#PATIENCE} at most. */
@@ -218,11 +226,15 @@ public class ClientSession implements AutoCloseable {
       featureLevel = grant.response().getFeatureLevel();
       listener.renewed(grant.response());
       renewedNanos = grant.sentNanos();
-      isRenewalRejected = false;
+      rejectedNanos = null;
       clock.renewed(grant.sentNanos(), grant.length());
       return true;
     } catch (TrivetException e) {
-      isRenewalRejected = !SessionRetries.isOutage(e.code());
+      if (SessionRetries.isOutage(e.code())) {
+        rejectedNanos = null;
+      } else if (rejectedNanos == null) {
+        rejectedNanos = clock.now();
+      }
       switch (e.code()) {
         case SESSION_EXPIRED, VOLUME_NOT_FOUND -> clock.end();
         default -> listener.renewalFailed(e);
