@@ -1,5 +1,6 @@
 package dev.trivet.replicate;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +39,11 @@ public interface Membership {
 
   /** Promotes a learner to voter. Fails with {@code LEARNER_NOT_READY} until it has caught up. */
   CompletableFuture<Void> promote(String name);
+
+  /** Makes a voter other than the leader a learner. */
+  default CompletableFuture<Void> demote(String name) {
+    return CompletableFuture.failedFuture(ErrorCode.UNIMPLEMENTED.exception());
+  }
 
   CompletableFuture<Void> remove(String name);
 

@@ -60,6 +60,11 @@ public final class ForwardedMembership implements Membership {
   }
 
   @Override
+  public CompletableFuture<Void> demote(String name) {
+    return change(ChangeMembersRequest.newBuilder().setDemote(name).build());
+  }
+
+  @Override
   public CompletableFuture<Void> remove(String name) {
     return change(ChangeMembersRequest.newBuilder().setRemove(name).build());
   }
@@ -93,6 +98,7 @@ public final class ForwardedMembership implements Membership {
     return switch (request.getChangeCase()) {
       case ADD -> here.add(request.getAdd());
       case PROMOTE -> here.promote(request.getPromote());
+      case DEMOTE -> here.demote(request.getDemote());
       case REMOVE -> here.remove(request.getRemove());
       case TRANSFER_LEADERSHIP -> here.transferLeadership(request.getTransferLeadership());
       case CHANGE_NOT_SET ->

@@ -190,6 +190,24 @@ public final class MembershipChanges implements Membership {
   }
 
   @Override
+  public CompletableFuture<Void> demote(String name) {
+    return change(
+        configuration -> {
+          RaftPeer voter = find(configuration.getCurrentPeers(), name);
+          if (voter == null) {
+            return null;
+          }
+          if (voter.getId().equals(division.getId())) {
+            throw ErrorCode.INVALID_ARGUMENT.exception("the leader cannot become a learner");
+          }
+          Change change = new Change(configuration);
+          change.without(name);
+          change.learners.add(voter);
+          return change;
+        });
+  }
+
+  @Override
   public CompletableFuture<Void> remove(String name) {
     return change(
         configuration -> {

@@ -413,6 +413,11 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Void> demote(String name) {
+    return membership.demote(name);
+  }
+
+  @Override
   public CompletableFuture<Void> remove(String name) {
     return membership.remove(name);
   }

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.replicate.log.DurableEntries;
 import dev.trivet.replicate.log.DurableVotes;
+import dev.trivet.replicate.ratis.DemotedVoters;
 import dev.trivet.replicate.ratis.LearnerTimer;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -41,6 +43,7 @@ import org.slf4j.LoggerFactory;
  *   <li>clears the "initializing" flag for a joining node that may vote, which Ratis omits for
  *       learners;
  *   <li>stops a learner's {@link LearnerTimer timer} before its promotion;
+ *   <li>keeps {@link DemotedVoters} running;
  *   <li>corrects the commit index of a request without a previous entry, for which Ratis commits
  *       one entry too many, possibly another leader's.
  * </ul>
@@ -52,6 +55,7 @@ public final class RaftRpcGuard implements InvocationHandler {
   private final DurableVotes votes;
   private final DurableEntries entries;
   private final SnapshotDirectories snapshots;
+  private final DemotedVoters demoted;
 
   /** Held while a snapshot chunk is processed. */
   private final Object installing = new Object();
@@ -68,6 +72,7 @@ public final class RaftRpcGuard implements InvocationHandler {
     this.votes = votes;
     this.entries = entries;
     this.snapshots = snapshots;
+    this.demoted = new DemotedVoters(server);
   }
 
   public static RaftServer guard(
@@ -101,8 +106,7 @@ public final class RaftRpcGuard implements InvocationHandler {
     }
     requireForThisNode(from);
     if (arguments[0] instanceof AppendEntriesRequestProto request) {
-      RaftServer.Division division =
-          server.getDivision(ProtoUtils.toRaftGroupId(from.getRaftGroupId()));
+      RaftServer.Division division = divisionOf(from);
       LearnerTimer.endBefore(request, division);
       return append(method, withTrueCommit(withInitializing(request, division)), division);
     }
@@ -111,7 +115,13 @@ public final class RaftRpcGuard implements InvocationHandler {
     }
     Object answer = Delegate.call(server, method, arguments);
     votes.sync();
-    return answer;
+    return answer instanceof RequestVoteReplyProto reply && reply.getShouldShutdown()
+        ? DemotedVoters.withoutShutdown(reply, divisionOf(from))
+        : answer;
+  }
+
+  private RaftServer.Division divisionOf(RaftRpcRequestProto request) throws IOException {
+    return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()));
   }
 
   /**
@@ -133,6 +143,7 @@ public final class RaftRpcGuard implements InvocationHandler {
       Object answer = Delegate.call(server, method, arguments);
       votes.sync();
       if (answer instanceof InstallSnapshotReplyProto reply) {
+        demoted.follow(divisionOf(request.getServerRequest()));
         // Sync first, because Ratis does not install the same snapshot again.
         syncFiles(chunk, reply);
         requireOnDisk(request);
@@ -153,13 +164,15 @@ public final class RaftRpcGuard implements InvocationHandler {
       throw new UnsupportedOperationException("entries are taken without waiting for the disk");
     }
     return request.getEntriesCount() == 0
-        ? told(request)
-        : entries.append(() -> told(request), () -> division.getRaftLog().getFlushIndex());
+        ? told(request, division)
+        : entries.append(
+            () -> told(request, division), () -> division.getRaftLog().getFlushIndex());
   }
 
-  private CompletableFuture<AppendEntriesReplyProto> told(AppendEntriesRequestProto request)
-      throws IOException {
+  private CompletableFuture<AppendEntriesReplyProto> told(
+      AppendEntriesRequestProto request, RaftServer.Division division) throws IOException {
     CompletableFuture<AppendEntriesReplyProto> answer = server.appendEntriesAsync(request);
+    demoted.follow(division);
     votes.sync();
     return answer.thenCompose(
         reply ->

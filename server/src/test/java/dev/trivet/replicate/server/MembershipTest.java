@@ -79,6 +79,44 @@ final class MembershipTest {
   }
 
   @Test
+  void aDemotedVoterOutlivesTheLeaderAndCanLeadAfterAnotherPromotion() throws Exception {
+    try (Cluster cluster = Cluster.of(2, folder, Cluster.PACE)) {
+      Node leader = cluster.leader();
+      Node demoted =
+          cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
+      String name = demoted.self.name();
+      get(leader.replica.demote(name));
+      cluster.awaitApplied(get(leader.replica.propose(command(1))).index());
+
+      cluster.stop(leader);
+      await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(demoted.fatal::isEmpty);
+      var _ = cluster.start(leader.self);
+
+      Node next = cluster.leader();
+      assertThat(roleOf(next, name)).isEqualTo(Member.Role.LEARNER);
+      await().atMost(PATIENCE).until(() -> succeeds(next.replica.promote(name)));
+      await().atMost(PATIENCE).until(() -> succeeds(next.replica.transferLeadership(name)));
+      assertThat(demoted.fatal).isEmpty();
+    }
+  }
+
+  @Test
+  void aVoterThatMissedItsDemotionReturnsAsALearner() throws Exception {
+    try (Cluster cluster = Cluster.of(3, folder, Cluster.PACE)) {
+      Node leader = cluster.leader();
+      Node away = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
+      cluster.stop(away);
+      get(leader.replica.demote(away.self.name()));
+
+      Node back = cluster.start(away.self);
+
+      cluster.awaitApplied(get(leader.replica.propose(command(1))).index());
+      assertThat(roleOf(back, away.self.name())).isEqualTo(Member.Role.LEARNER);
+      assertThat(back.fatal).isEmpty();
+    }
+  }
+
+  @Test
   void aRestartedVoterThatOnceJoinedVotes() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder, Cluster.PACE)) {
       Node leader = cluster.leader();
