@@ -25,6 +25,8 @@ final class LayeringTest {
           .definedBy("dev.trivet.lessor..")
           .layer("cleaner")
           .definedBy("dev.trivet.cleaner..")
+          .layer("layout")
+          .definedBy("dev.trivet.layout..")
           .layer("journal")
           .definedBy("dev.trivet.journal..")
           .layer("extents")
@@ -47,6 +49,8 @@ final class LayeringTest {
           .mayOnlyBeAccessedByLayers("api", "node")
           .whereLayer("cleaner")
           .mayOnlyBeAccessedByLayers("node")
+          .whereLayer("layout")
+          .mayOnlyBeAccessedByLayers("api", "node")
           .whereLayer("journal")
           .mayOnlyBeAccessedByLayers("api", "node")
           .whereLayer("extents")
@@ -56,13 +60,22 @@ final class LayeringTest {
               "api", "watch", "lessor", "cleaner", "journal", "extents", "node")
           .whereLayer("state")
           .mayOnlyBeAccessedByLayers(
-              "api", "watch", "lessor", "cleaner", "journal", "extents", "replicate", "node")
+              "api",
+              "watch",
+              "lessor",
+              "cleaner",
+              "layout",
+              "journal",
+              "extents",
+              "replicate",
+              "node")
           .whereLayer("store")
           .mayOnlyBeAccessedByLayers(
               "api",
               "watch",
               "lessor",
               "cleaner",
+              "layout",
               "journal",
               "extents",
               "replicate",

@@ -299,7 +299,7 @@ public final class ClientApi implements AutoCloseable {
         List.of(
             new LeaderNaming(leader),
             new FailureTexts(leader),
-            new LearnerRefusal(new OwnRole(floors.membership(), floors.self())::isLearner),
+            new LearnerRefusal(restriction(floors, copies)),
             requirement,
             authInterceptor,
             new RequestIds());
@@ -354,6 +354,14 @@ public final class ClientApi implements AutoCloseable {
         copies,
         about(floors),
         authInterceptor);
+  }
+
+  /**
+   * With a layout, learners are permanent and any voter may become one, so they serve every call.
+   */
+  private static BooleanSupplier restriction(Floors floors, CopyGuard copies) {
+    OwnRole role = new OwnRole(floors.membership(), floors.self());
+    return () -> role.isLearner() && !copies.hasLayout();
   }
 
   private static AdminService.About about(Floors floors) {

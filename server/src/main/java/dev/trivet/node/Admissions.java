@@ -96,7 +96,9 @@ final class Admissions implements AutoCloseable {
       if (visitor.isPresent()) {
         admit(visitor.get());
       }
-    } else if (member.get().role() == Member.Role.LEARNER && !place.getIsLearner()) {
+    } else if (member.get().role() == Member.Role.LEARNER
+        && !place.getIsLearner()
+        && !copies.hasLayout()) {
       var _ = copies.checkPromotion(member.get().name(), /* isForced= */ false);
       await(membership.promote(member.get().name()), Membership.LONGEST_CHANGE);
     } else {

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.CopyGuard;
+import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
@@ -240,6 +241,11 @@ public final class Node implements AutoCloseable {
     journals.start();
     CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::isHere);
     closer.add(new Admissions(replica, replica, copies, store)).start();
+    closer
+        .add(
+            new LayoutDuty(
+                replica, replica, store, new MemberReports(channels, identity.self(), report)))
+        .start();
     closer
         .add(
             new DiskSpaceMonitor(

@@ -8,13 +8,17 @@ import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.layout.LayoutProgress;
+import dev.trivet.layout.SizeCache;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.api.AddMemberRequest;
+import dev.trivet.proto.api.AddStorageMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.CloseJournalRequest;
 import dev.trivet.proto.api.CloseJournalResponse;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.DrainMemberRequest;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.api.MembersResponse;
 import dev.trivet.proto.api.PromoteMemberRequest;
@@ -23,6 +27,8 @@ import dev.trivet.proto.api.RestoreRequest;
 import dev.trivet.proto.api.RestoreResponse;
 import dev.trivet.proto.api.TransferLeaderRequest;
 import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.layout.LayoutStatus;
+import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
 import dev.trivet.proto.log.VolumeRecord;
@@ -33,6 +39,7 @@ import dev.trivet.replicate.Membership;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -63,6 +70,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final SpaceMonitor space;
   private final CopyGuard copies;
   private final BlockedJournals journals;
+  private final StorageMembers storage;
+  private final LayoutProgress progress;
   private final About about;
   private final AuthInterceptor authInterceptor;
 
@@ -92,6 +101,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.space = space;
     this.copies = copies;
     this.journals = new BlockedJournals(log, store);
+    this.storage = new StorageMembers(log, membership, store, reports, copies);
+    this.progress = new LayoutProgress(new SizeCache(store, System::nanoTime));
     this.about = about;
   }
 
@@ -106,7 +117,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    */
   public ClusterStatusResponse currentStatus() {
     space.refresh();
-    List<MemberStatus> members = members();
+    List<Member> configured = membership.members();
+    Map<Long, ObserveNodeResponse> responses = reports.of(configured);
+    List<MemberStatus> members = members(configured, responses);
     Leadership leadership = log.leadership();
     Member leader = leadership.leader();
     // Applied first: it must not be seen ahead of what is committed.
@@ -119,6 +132,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           new ClusterVerdict.Alarms(
               Counter.SPACE_ALARMS.in(view) > 0, Counter.CORRUPT_ALARMS.in(view) > 0);
       blocked = journals.volumes(view).stream().map(volume -> visibleName(view, volume)).toList();
+      LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
+      if (layout != null) {
+        status.setLayout(layout);
+      }
       BackupStatus backup = BackupRuns.status(view);
       if (backup.hasLast() || backup.getRunning() > 0) {
         status.setBackup(backup);
@@ -166,6 +183,27 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   @Override
+  public void addStorageMember(
+      AddStorageMemberRequest request, StreamObserver<MembersResponse> observer) {
+    Calls.answer(observer, () -> response(storage.add(request)));
+  }
+
+  @Override
+  public void drainMember(DrainMemberRequest request, StreamObserver<MembersResponse> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          storage.drain(request.getName());
+          return response(List.of());
+        });
+  }
+
+  @Override
+  public void setZone(SetZone request, StreamObserver<MembersResponse> observer) {
+    Calls.answer(observer, () -> response(storage.setZone(request)));
+  }
+
+  @Override
   public void promoteMember(
       PromoteMemberRequest request, StreamObserver<MembersResponse> observer) {
     change(
@@ -180,7 +218,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     change(
         observer,
         CHANGE_LIMIT,
-        () -> copies.checkDeparture(request.getName(), request.getForce()),
+        () -> copies.checkRemoval(request.getName(), request.getForce()),
         () -> membership.remove(request.getName()));
   }
 
@@ -229,16 +267,20 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () -> {
           List<String> warnings = check.get();
           Calls.await(change.begin(), limit);
-          return MembersResponse.newBuilder()
-              .addAllMembers(members())
-              .addAllWarnings(warnings)
-              .build();
+          return response(warnings);
         });
+  }
+
+  private MembersResponse response(List<String> warnings) {
+    return MembersResponse.newBuilder().addAllMembers(members()).addAllWarnings(warnings).build();
   }
 
   private List<MemberStatus> members() {
     List<Member> members = membership.members();
-    Map<Long, ObserveNodeResponse> answers = reports.of(members);
+    return members(members, reports.of(members));
+  }
+
+  private List<MemberStatus> members(List<Member> members, Map<Long, ObserveNodeResponse> answers) {
     Member leader = log.leadership().leader();
     List<MemberStatus> all = new ArrayList<>();
     for (Member member : members) {
@@ -264,6 +306,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
     membership.waiting().forEach(member -> all.add(describe(member, "WAITING").build()));
     try (ReadView view = store.view()) {
+      all.replaceAll(
+          member -> member.toBuilder().setZone(Layout.zoneIn(view, member.getName())).build());
       MemberReservations.all(view).forEach(place -> all.add(describe(place)));
     }
     return all;

@@ -2,12 +2,14 @@ package dev.trivet.api.admin;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.layout.VoterChange;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps membership changes from leaving extents short of copies. Raft knows only the log, so every
@@ -56,6 +59,39 @@ public final class CopyGuard {
     this.isHere = isHere;
   }
 
+  /**
+   * As {@link #checkDeparture}. A member that has partitions and responds must also be drained
+   * first.
+   */
+  public List<String> checkRemoval(String name, boolean isForced) {
+    List<Member> leaving = named(name, currentMembers()).stream().toList();
+    Layout layout = layout();
+    int partitions = layout == null ? 0 : layout.countStoredBy(name);
+    if (partitions > 0 && !leaving.isEmpty() && !isForced) {
+      ExtentCensus census = new ExtentCensus(peers, isHere, leaving);
+      var _ = census.holders(List.of());
+      if (census.silent().isEmpty()) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "%s still stores %d of the %d partitions: run 'trivet cluster drain %s' first"
+                .formatted(name, partitions, Layout.PARTITIONS, name));
+      }
+    }
+    return checkDeparture(name, isForced);
+  }
+
+  /** Whether the cluster has a layout. Its leader then chooses the voters. */
+  public boolean hasLayout() {
+    try (ReadView view = store.view()) {
+      return Layout.exists(view);
+    }
+  }
+
+  private @Nullable Layout layout() {
+    try (ReadView view = store.view()) {
+      return Layout.in(view);
+    }
+  }
+
   /** Checks the removal of a member, or an admission that replaces the member of that name. */
   public List<String> checkDeparture(String name, boolean isForced) {
     List<Member> members = currentMembers();
@@ -68,7 +104,9 @@ public final class CopyGuard {
     boolean isDiskLost =
         membership.waiting().stream()
             .anyMatch(visitor -> visitor.peerAddress().equals(leaving.get().peerAddress()));
-    return check(new CopyRule.Departure(leaving.get(), voters, isDiskLost), members, isForced);
+    CopyRule.Departure departure = new CopyRule.Departure(leaving.get(), voters, isDiskLost);
+    return check(
+        hasLayout() ? new CopyRule.SpreadDeparture(departure) : departure, members, isForced);
   }
 
   /** Checks the promotion of a learner. */
@@ -80,6 +118,14 @@ public final class CopyGuard {
     }
     List<Member> voters =
         members.stream().filter(each -> isVoter(each) || each.name().equals(name)).toList();
+    if (hasLayout()) {
+      if (voters.size() > VoterChange.VOTERS) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            name
+                + " stays a learner and stores its share: a cluster with storage members has three voters");
+      }
+      return List.of();
+    }
     return check(new CopyRule.Promotion(learner.get(), voters), members, isForced);
   }
 
@@ -144,7 +190,7 @@ public final class CopyGuard {
     return member.role() == Member.Role.VOTER;
   }
 
-  private static void pause() {
+  static void pause() {
     try {
       Thread.sleep(PAUSE);
     } catch (InterruptedException e) {

@@ -71,6 +71,32 @@ sealed interface CopyRule {
   }
 
   /**
+   * A departure from a cluster with a layout, where two copies on any remaining members are enough.
+   */
+  record SpreadDeparture(Departure departure) implements CopyRule {
+    @Override
+    public Effect effect(Set<Member> holders, Set<Member> silent) {
+      long remaining = holders.stream().filter(each -> !each.equals(departure.leaving())).count();
+      return remaining >= 2 ? Effect.SAFE : departure.effect(holders, silent);
+    }
+
+    @Override
+    public List<Member> voters() {
+      return departure.voters();
+    }
+
+    @Override
+    public String describeShort(String extents) {
+      return "without %s, only one member holds %s".formatted(departure.leaving().name(), extents);
+    }
+
+    @Override
+    public String describeLost(String extents) {
+      return departure.describeLost(extents);
+    }
+  }
+
+  /**
    * A learner becomes a voter. It must hold every extent, except those that no member can give it
    * because all have responded and none has a copy.
    */

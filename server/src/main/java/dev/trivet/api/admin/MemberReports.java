@@ -2,6 +2,8 @@ package dev.trivet.api.admin;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.extents.DiskSpace;
+import dev.trivet.layout.MemberView;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.NodesGrpc;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +32,38 @@ public final class MemberReports {
     this.peers = peers;
     this.self = self;
     this.own = own;
+  }
+
+  /** What the layout's decisions need to know of these members. Blocks. */
+  public List<MemberView> views(List<Member> members) {
+    return views(members, of(members));
+  }
+
+  static List<MemberView> views(List<Member> members, Map<Long, ObserveNodeResponse> reports) {
+    return members.stream()
+        .map(
+            member ->
+                new MemberView(
+                    member.name(),
+                    member.id(),
+                    member.role() == Member.Role.VOTER,
+                    forLayout(reports.get(member.id()))))
+        .toList();
+  }
+
+  /** A member that cannot measure its disk counts as unreachable. */
+  private static MemberView.@Nullable Report forLayout(@Nullable ObserveNodeResponse report) {
+    if (report == null || report.getDiskTotalBytes() == 0) {
+      return null;
+    }
+    long total = report.getDiskTotalBytes();
+    long reserve = report.getDiskReserveBytes();
+    return new MemberView.Report(
+        Math.max(0, new DiskSpace.Usage(total, total, reserve).aboveSoftLimit()),
+        Math.max(
+            0, new DiskSpace.Usage(total, report.getDiskFreeBytes(), reserve).aboveSoftLimit()),
+        report.getOldestUploadEpoch(),
+        report.getAppliedIndex());
   }
 
   /** By member id; members that do not respond in time are left out. Blocks. */

@@ -141,7 +141,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private Member admit(String name, List<String> addresses, boolean isLearner) {
     var _ = copies.checkDeparture(name, /* isForced= */ false);
     Calls.await(membership.add(name), Membership.LONGEST_CHANGE);
-    if (!isLearner) {
+    if (!isLearner && !copies.hasLayout()) {
       if (holdsAllExtents(name)) {
         promote(name);
       } else {
@@ -279,7 +279,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       throw ErrorCode.TOO_FEW_STARTED.exception();
     }
     try {
-      var _ = copies.checkDeparture(member.name(), /* isForced= */ false);
+      var _ = copies.checkRemoval(member.name(), /* isForced= */ false);
       Calls.await(membership.remove(member.name()));
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.UNREACHABLE

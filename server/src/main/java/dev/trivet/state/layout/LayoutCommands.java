@@ -49,9 +49,6 @@ public final class LayoutCommands {
 
   private void run(LayoutCommand command) {
     require(exists() || command.hasCreate() || command.hasSetZone(), "the cluster has no layout");
-    require(
-        command.getIfVersion() == 0 || command.getIfVersion() == head.getVersion(),
-        "the layout has changed");
     switch (command.getKindCase()) {
       case CREATE -> create(command.getCreate());
       case UPDATE_MEMBER -> update(command.getUpdateMember());
@@ -106,17 +103,20 @@ public final class LayoutCommands {
       member.setIsAway(command.getIsAway());
     }
     if (command.hasIsDraining()) {
-      long domains = lastingDomains();
       member.setIsDraining(command.getIsDraining());
-      requireDomainsKept(domains);
+    }
+  }
+
+  /** Throws INVALID_ARGUMENT for a malformed label. */
+  public static void requireValidZone(String zone) {
+    if (!ZONE.matcher(zone).matches()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a zone has up to 63 letters, digits, '-', '_' or '.'");
     }
   }
 
   private void setZone(SetZone command) {
-    if (!ZONE.matcher(command.getZone()).matches()) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "a zone has up to 63 letters, digits, '-', '_' or '.'");
-    }
+    requireValidZone(command.getZone());
     LayoutRows.putZone(context.rows(), command.getName(), command.getZone());
     if (indexOf(command.getName()) >= 0) {
       long domains = lastingDomains();

@@ -139,7 +139,8 @@ public final class ExtentReferences {
     return row == null ? null : decode(row);
   }
 
-  static ExtentRecord decode(byte[] row) {
+  /** Parses a row of the table of extents. */
+  public static ExtentRecord decode(byte[] row) {
     try {
       return ExtentRecord.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
