@@ -39,11 +39,13 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -100,6 +102,30 @@ final class DurabilityTest {
 
     assertThat(guarded.requestVote(question(SELF)).getTerm()).isEqualTo(7);
     assertThat(events).containsExactly("vote in 7", "vote on disk", "vote in 7");
+  }
+
+  @Test
+  void aLearnerThatRequestsVotesIsNotToldToShutDown() throws Exception {
+    RaftPeer learner = RaftPeer.newBuilder().setId("learner").build();
+    RaftServer.Division division =
+        standIn(
+            RaftServer.Division.class,
+            _ -> standIn(RaftConfiguration.class, _ -> List.of(learner)));
+    RequestVoteReplyProto.Builder reply =
+        RequestVoteReplyProto.newBuilder().setShouldShutdown(true);
+    RaftServer guarded =
+        RaftRpcGuard.guard(
+            server(method -> method.equals("getDivision") ? division : reply.build()),
+            votes,
+            entries,
+            new SnapshotDirectories());
+    RequestVoteRequestProto request =
+        RequestVoteRequestProto.newBuilder().setServerRequest(entry().getServerRequest()).build();
+
+    reply.getServerReplyBuilder().setRequestorId(learner.getId().toByteString());
+    assertThat(guarded.requestVote(request).getShouldShutdown()).isFalse();
+    reply.getServerReplyBuilder().setRequestorId(RaftPeerId.valueOf("removed").toByteString());
+    assertThat(guarded.requestVote(request).getShouldShutdown()).isTrue();
   }
 
   @Test
@@ -369,9 +395,14 @@ final class DurabilityTest {
         standIn(
             RaftServer.Division.class,
             method ->
-                method.equals("getRaftLog")
-                    ? standIn(RaftLog.class, _ -> 0L)
-                    : standIn(RaftConfiguration.class, _ -> self));
+                switch (method) {
+                  case "getRaftLog" -> standIn(RaftLog.class, _ -> 0L);
+                  case "getInfo" -> standIn(DivisionInfo.class, _ -> LifeCycle.State.RUNNING);
+                  default ->
+                      standIn(
+                          RaftConfiguration.class,
+                          name -> name.equals("getPeer") ? self : List.of());
+                });
     return server(
         method ->
             switch (method) {
