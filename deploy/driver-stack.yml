@@ -15,3 +15,8 @@ services:
       update_config: {parallelism: 1, order: stop-first, failure_action: pause, monitor: 15s}
       resources:
         limits: {memory: 96M}
+
+networks:
+  default:
+    driver: overlay
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}

@@ -75,7 +75,9 @@ secrets:
     external: true
 
 networks:
-  nodes: {driver: overlay}
+  nodes:
+    driver: overlay
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
   data-1: {}

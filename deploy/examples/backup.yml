@@ -52,3 +52,8 @@ secrets:
   s3-key:
     name: trivet-backup-s3-1
     external: true
+
+networks:
+  default:
+    driver: overlay
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}

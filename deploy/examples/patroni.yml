@@ -62,7 +62,10 @@ secrets:
     external: true
 
 networks:
-  clients: {driver: overlay, attachable: true}
+  clients:
+    driver: overlay
+    attachable: true
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
   data: {}

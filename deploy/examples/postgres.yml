@@ -26,7 +26,10 @@ services:
         limits: {memory: 512M}
 
 networks:
-  clients: {driver: overlay, attachable: true}
+  clients:
+    driver: overlay
+    attachable: true
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
   data: {driver: trivet}

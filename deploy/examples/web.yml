@@ -36,3 +36,8 @@ volumes:
   files:
     driver: trivet
     driver_opts: {shared: "true"}
+
+networks:
+  default:
+    driver: overlay
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}

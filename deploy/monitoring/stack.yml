@@ -78,7 +78,9 @@ secrets:
     external: true
 
 networks:
-  monitoring: {driver: overlay}
+  monitoring:
+    driver: overlay
+    driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
   prometheus: {}

@@ -74,6 +74,7 @@ public final class Installation {
     Deployment before = hasSwarm ? Deployment.read(session.swarm()) : Deployment.EMPTY;
     Image image = chooseImage(before);
     ServerPlan servers = ServerPlan.check(session, before, request.servers(), image);
+    servers.warnAboutNetwork();
 
     if (hasSwarm && !progress.isDryRun()) {
       HelperTask.removeAbandoned(session);
@@ -82,6 +83,7 @@ public final class Installation {
     boolean isNew = before.nodes().isEmpty();
     boolean isSecure = isNew ? !request.isInsecure() : before.hasTls();
     Map<String, String> variables = StackVariables.of(before, image, servers.hosts(), isSecure);
+    variables.put(StackVariables.MTU, Integer.toString(servers.mtu()));
     if (isNew) {
       variables.put(StackVariables.CONFIG, stacks.configName());
       if (request.nodeMemoryBytes() > 0) {
@@ -265,6 +267,7 @@ public final class Installation {
       nodes.awaitHealthy(Deployment.NUMBERS);
       progress.say("the cluster is healthy");
       new Drivers(session).await(servers::isChecked);
+      servers.warnAboutNetwork(); // Again, because the first warnings have scrolled away.
       return new Result(
           List.of(Deployment.endpointsOf(servers.hosts()).split(",", -1)),
           isSecure,

@@ -7,7 +7,9 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmNode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -16,9 +18,13 @@ import java.util.function.Function;
  * image. If a check fails, the copies that were made for it are removed again.
  */
 final class Preflight {
+  /** What Docker assumes of the network below an overlay network. */
+  static final int DEFAULT_MTU = 1500;
+
   private final Session session;
   private final Image image;
   private final List<Daemon> received = new ArrayList<>();
+  private final Map<Server, HostFacts> probed = new LinkedHashMap<>();
 
   Preflight(Session session, Image image) {
     this.session = session;
@@ -39,11 +45,12 @@ final class Preflight {
     try {
       failOnProblems(servers, server -> Requirements.ofEngine(reportOf(server), architecture));
       failOnProblems(
-          servers,
-          server ->
-              probe(server)
-                  .map(facts -> Requirements.ofHost(server, facts, newNodes.contains(server)))
-                  .orElse(List.of()));
+          servers.stream()
+              .filter(server -> server.node() == null || newNodes.contains(server))
+              .filter(session::isDirect)
+              .toList(),
+          server -> Requirements.ofConfiguration(session.daemonOf(server).get("/info")));
+      failOnProblems(servers, server -> checkHost(server, newNodes.contains(server)));
     } catch (TrivetException e) {
       received.forEach(daemon -> daemon.send("DELETE", "/images/" + image.reference(), null));
       throw e;
@@ -54,6 +61,9 @@ final class Preflight {
 
   /** The facts of the manager's server, before it is in a swarm. */
   HostFacts ofManager() {
+    // First, because the probe cannot start under userns-remap.
+    Json info = session.manager().get("/info");
+    failOnProblems(List.of(info.text("Name")), _ -> Requirements.ofConfiguration(info));
     if (image.isInRegistry() && !session.manager().hasImage(image.reference())) {
       session.progress().say("pull " + image);
       session.manager().pull(image.reference());
@@ -61,7 +71,31 @@ final class Preflight {
     return Probe.direct(session.manager(), image);
   }
 
-  private static void failOnProblems(List<Server> servers, Function<Server, List<String>> check) {
+  /** A warning for each checked server that has a public address. */
+  List<String> exposures(Collection<Server> nodeServers) {
+    return probed.entrySet().stream()
+        .flatMap(
+            each ->
+                Exposure.warning(
+                    each.getKey(), each.getValue(), nodeServers.contains(each.getKey()))
+                    .stream())
+        .toList();
+  }
+
+  /** The lowest MTU at the checked servers' addresses, and at most the default. */
+  int mtu() {
+    return probed.entrySet().stream()
+        .mapToInt(each -> each.getValue().mtus().getOrDefault(each.getKey().address(), DEFAULT_MTU))
+        .reduce(DEFAULT_MTU, Math::min);
+  }
+
+  private List<String> checkHost(Server server, boolean getsNode) {
+    Optional<HostFacts> found = probe(server);
+    found.ifPresent(facts -> probed.put(server, facts));
+    return found.map(facts -> Requirements.ofHost(server, facts, getsNode)).orElse(List.of());
+  }
+
+  private static <S> void failOnProblems(List<S> servers, Function<S, List<String>> check) {
     List<String> problems = new ArrayList<>();
     servers.forEach(
         server -> check.apply(server).forEach(problem -> problems.add(server + " " + problem)));

@@ -14,7 +14,7 @@ final class Requirements {
   private static final long MIN_MEMORY_BYTES = 900L << 20;
 
   private static final long MIN_FREE_BYTES = 2L << 30;
-  private static final List<Integer> SWARM_PORTS = List.of(2377, 7946);
+  static final List<Integer> SWARM_PORTS = List.of(2377, 7946);
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
 
   private Requirements() {}
@@ -43,6 +43,32 @@ final class Requirements {
     }
     if (memory < MIN_MEMORY_BYTES) {
       problems.add("has %d MiB of memory; it needs at least 1 GB".formatted(memory >> 20));
+    }
+    return problems;
+  }
+
+  /** Checks the daemon's configuration, which only its own info shows. */
+  static List<String> ofConfiguration(Json info) {
+    List<String> problems = new ArrayList<>();
+    String remedy = " from /etc/docker/daemon.json and restart Docker";
+    if (!info.text("Swarm", "LocalNodeState").equals("active")) {
+      if (info.flag("LiveRestoreEnabled")) {
+        problems.add("uses live-restore, which swarm rejects; remove 'live-restore'" + remedy);
+      }
+      if (info.text("FirewallBackend", "Driver").startsWith("nftables")) {
+        problems.add(
+            "uses Docker's nftables backend, which swarm rejects; remove 'firewall-backend'"
+                + remedy);
+      }
+    }
+    if (info.text("DockerRootDir").startsWith("/var/snap/")) {
+      problems.add(
+          "runs Docker as a snap, which confines the volume driver; install docker-ce or docker.io instead");
+    }
+    if (info.texts("SecurityOptions").contains("name=userns")) {
+      problems.add(
+          "remaps user ids, which keeps the driver's agent from Docker's socket; remove 'userns-remap'"
+              + remedy);
     }
     return problems;
   }

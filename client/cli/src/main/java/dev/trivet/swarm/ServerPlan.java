@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerPlan {
   private final Session session;
+  private final Preflight preflight;
   private final List<Server> nodeServers;
   private final List<Server> checked;
   private final @Nullable Server founder;
@@ -22,11 +23,13 @@ final class ServerPlan {
 
   private ServerPlan(
       Session session,
+      Preflight preflight,
       List<Server> nodeServers,
       List<Server> checked,
       @Nullable Server founder,
       Set<String> addressesInUse) {
     this.session = session;
+    this.preflight = preflight;
     this.nodeServers = nodeServers;
     this.checked = checked;
     this.founder = founder;
@@ -71,7 +74,7 @@ final class ServerPlan {
         }
       }
     }
-    return new ServerPlan(session, nodeServers, checked, founder, addressesInUse);
+    return new ServerPlan(session, preflight, nodeServers, checked, founder, addressesInUse);
   }
 
   private static String ownAddress(List<String> names, Set<String> own) {
@@ -107,6 +110,23 @@ final class ServerPlan {
           .progress()
           .say(
               "warning: with fewer than three managers, the swarm cannot move services when a manager is lost; see 'docker node promote'");
+    }
+  }
+
+  int mtu() {
+    return preflight.mtu();
+  }
+
+  /** Reports public addresses and a low MTU, which the operator must act on. */
+  void warnAboutNetwork() {
+    preflight.exposures(nodeServers).forEach(session.progress()::say);
+    if (mtu() < Preflight.DEFAULT_MTU) {
+      session
+          .progress()
+          .say(
+              ("warning: the servers' MTU is %1$d; run 'export %2$s=%1$d' before you deploy an example."
+                      + " For other networks, see docs/how-to/deploy-swarm.md#mtu")
+                  .formatted(mtu(), StackVariables.MTU));
     }
   }
 

@@ -131,8 +131,9 @@ public final class ServerReplacement {
       names.removeIf(deployment.host(number)::equals);
       issued = credentials.authority(caKey).issue(names, Instant.now());
     }
-    new Preflight(session, Image.of(deployment.node(number)))
-        .require(List.of(server), List.of(server));
+    Preflight preflight = new Preflight(session, Image.of(deployment.node(number)));
+    preflight.require(List.of(server), List.of(server));
+    preflight.exposures(List.of(server)).forEach(progress::say);
 
     SwarmSetup setup = new SwarmSetup(session);
     for (SwarmNode old : deployment.labelled(number)) {

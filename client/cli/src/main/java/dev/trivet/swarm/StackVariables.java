@@ -13,6 +13,7 @@ final class StackVariables {
   static final String KEY = "TRIVET_STACK_KEY";
   static final String DRIVER_PASSWORD = "TRIVET_STACK_DRIVER_PASSWORD";
   static final String MEMORY = "TRIVET_STACK_NODE_MEMORY";
+  static final String MTU = "TRIVET_STACK_MTU";
   static final String CONFIG_PREFIX = "trivet-node-";
 
   private StackVariables() {}

@@ -6,6 +6,8 @@ import dev.trivet.swarm.docker.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RequirementsTest {
   private static final Server BARE = new Server("10.0.0.1", null);
@@ -65,6 +67,31 @@ final class RequirementsTest {
             problem -> assertThat(problem).contains("Docker 20.9.1"),
             problem -> assertThat(problem).contains("image is for amd64"),
             problem -> assertThat(problem).contains("512 MiB"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{LiveRestoreEnabled: true} | live-restore",
+        "{FirewallBackend: {Driver: 'nftables+firewalld'}} | firewall-backend",
+        "{DockerRootDir: '/var/snap/docker/common/var-lib-docker'} | snap",
+        "{SecurityOptions: ['name=apparmor', 'name=userns']} | userns-remap"
+      })
+  void anUnsuitableSettingIsNamed(String info, String setting) {
+    assertThat(Requirements.ofConfiguration(Json.parse(info)))
+        .singleElement()
+        .asString()
+        .contains(setting);
+  }
+
+  @Test
+  void dockersDefaultSettingsPass() {
+    String info =
+        "{LiveRestoreEnabled: false, FirewallBackend: {Driver: 'iptables'},"
+            + " DockerRootDir: '/var/lib/docker', SecurityOptions: ['name=cgroupns']}";
+
+    assertThat(Requirements.ofConfiguration(Json.parse(info))).isEmpty();
   }
 
   private static List<String> ofHost(String output, boolean getsNode) {

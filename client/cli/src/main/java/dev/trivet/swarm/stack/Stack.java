@@ -32,6 +32,7 @@ public final class Stack {
                 Json.object()
                     .put("Name", scoped(network))
                     .put("Driver", "overlay")
+                    .put("Options", compose.fields("networks", network, "driver_opts"))
                     .put("CheckDuplicate", true)
                     .put("Labels", labels()))
         .toList();

@@ -2,17 +2,31 @@ package dev.trivet.swarm.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.yaml.snakeyaml.Yaml;
 
 /** Rules for the stack files that users deploy as they are. */
 final class ShippedStacksTest {
   private static final Path ROOT = Path.of("../..");
+  static final List<String> STACKS =
+      List.of(
+          "stack",
+          "driver-stack",
+          "monitoring/stack",
+          "examples/backup",
+          "examples/mariadb",
+          "examples/patroni",
+          "examples/postgres",
+          "examples/registry",
+          "examples/web");
 
   @Test
   void theQuickstartsDatabaseIsTheTestedExampleWithoutItsPort() throws IOException {
@@ -36,5 +50,23 @@ final class ShippedStacksTest {
     return Files.readAllLines(ROOT.resolve("deploy/examples/" + stack + ".yml")).stream()
         .filter(line -> !line.strip().startsWith("#"))
         .toList();
+  }
+
+  @ParameterizedTest
+  @FieldSource("STACKS")
+  void everyOverlayNetworkTakesTheMtu(String name) throws IOException {
+    Json stack = read(name);
+
+    assertThat(stack.fields("services").values())
+        .flatMap(Stack::networksOf)
+        .filteredOn(network -> !network.equals("host"))
+        .map(
+            network ->
+                stack.text("networks", network, "driver_opts", "com.docker.network.driver.mtu"))
+        .isSubsetOf("${TRIVET_STACK_MTU:-1500}");
+  }
+
+  private static Json read(String stack) throws IOException {
+    return Json.of(new Yaml().load(Files.readString(ROOT.resolve("deploy/" + stack + ".yml"))));
   }
 }
