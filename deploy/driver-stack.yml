@@ -7,6 +7,7 @@ version: "3.8"
 services:
   agent:
     image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     command: [volume-agent, "${TRIVET_ENDPOINTS:?}"]
     volumes: ["/var/run/docker.sock:/var/run/docker.sock"]
     deploy:

@@ -9,6 +9,7 @@ version: "3.8"
 
 x-node: &node
   image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
   ports:
     - {target: 2379, published: 2379, mode: host}  # clients
     - {target: 2380, published: 2380, mode: host}  # Raft

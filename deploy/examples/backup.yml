@@ -12,6 +12,7 @@ version: "3.8"
 services:
   backup:
     image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     command: [backup, create, --every, 6h, --keep-last, "4", --keep-daily, "7", --keep-weekly, "4"]
     environment:
       TRIVET_ENDPOINTS: "${TRIVET_ENDPOINTS:?}"

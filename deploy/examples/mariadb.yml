@@ -5,6 +5,7 @@ version: "3.8"
 services:
   db:
     image: ${MARIADB_IMAGE:-mariadb:11.4}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     environment:
       MARIADB_ROOT_PASSWORD: "${MARIADB_ROOT_PASSWORD:?set it to the password of the user root}"
     volumes: ["data:/var/lib/mysql"]

@@ -10,6 +10,7 @@ version: "3.8"
 
 x-db: &db
   image: ${PATRONI_IMAGE:-patroni:17}
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
   entrypoint: [patroni, /etc/patroni.yml]
   user: postgres
   configs: [{source: patroni, target: /etc/patroni.yml}]

@@ -6,6 +6,7 @@ version: "3.8"
 services:
   db:
     image: ${POSTGRES_IMAGE:-postgres:17}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     environment:
       POSTGRES_PASSWORD: "${POSTGRES_PASSWORD:?set it to the password of the user postgres}"
       PGDATA: /var/lib/postgresql/data/pgdata

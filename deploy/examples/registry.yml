@@ -8,6 +8,7 @@ version: "3.8"
 
 x-registry: &registry
   image: ${REGISTRY_IMAGE:-registry:2}
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
   secrets: [{source: authority, target: ca.pem}]
   networks: [host]
 

@@ -6,6 +6,7 @@ version: "3.8"
 services:
   nginx:
     image: ${WEB_IMAGE:-nginx:1.28}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     # A new volume belongs to root, and nginx's workers run as "nginx". $$ passes one $ to the shell.
     command:
       - sh

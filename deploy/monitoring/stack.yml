@@ -16,6 +16,7 @@ x-deploy: &deploy
 services:
   prometheus:
     image: ${TRIVET_STACK_PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -36,6 +37,7 @@ services:
 
   grafana:
     image: ${TRIVET_STACK_GRAFANA_IMAGE:-grafana/grafana:12.1.0}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     ports:
       - {target: 3000, published: 3000, mode: host}
     environment:

@@ -66,6 +66,14 @@ final class ShippedStacksTest {
         .isSubsetOf("${TRIVET_STACK_MTU:-1500}");
   }
 
+  @ParameterizedTest
+  @FieldSource("STACKS")
+  void everyServiceHasALogLimit(String name) throws IOException {
+    assertThat(read(name).fields("services").values())
+        .isNotEmpty()
+        .allMatch(service -> service.has("logging", "options", "max-size"));
+  }
+
   private static Json read(String stack) throws IOException {
     return Json.of(new Yaml().load(Files.readString(ROOT.resolve("deploy/" + stack + ".yml"))));
   }
