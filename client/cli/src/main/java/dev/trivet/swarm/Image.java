@@ -7,6 +7,7 @@ import dev.trivet.swarm.docker.Service;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,6 +20,8 @@ import java.util.regex.Pattern;
  */
 record Image(String name, String reference) {
   private static final String DEFAULT = "trivet:0.1";
+  private static final String RETAINED = "trivet-deployed";
+  private static final Pattern SHORT_ID = Pattern.compile("sha256:([0-9a-f]{12})");
   private static final Pattern NAME = Pattern.compile("(?!.*\\.\\.)[a-zA-Z0-9][\\w.:/@-]{0,400}");
   private static final Pattern OWN_CONTAINER =
       Pattern.compile("/containers/([0-9a-f]{64})/hostname");
@@ -79,6 +82,38 @@ record Image(String name, String reference) {
     return reference.contains("@");
   }
 
+  /**
+   * Tags the image by its id on these servers. Otherwise a build that takes over its tag deletes it
+   * (containerd's store) or leaves it to the next prune (the classic store). A server that cannot
+   * be reached gets a warning.
+   */
+  void retain(Session session, List<Server> servers) {
+    Matcher id = SHORT_ID.matcher(reference);
+    if (!id.lookingAt()) {
+      return; // Services pull it or name it by a tag.
+    }
+    String tag = RETAINED + ":" + id.group(1);
+    for (Server server : servers) {
+      try {
+        Daemon daemon = session.daemonOf(server);
+        if (!daemon.hasImage(tag)) {
+          String path = "/images/%s/tag?repo=%s&tag=%s".formatted(reference, RETAINED, id.group(1));
+          session
+              .progress()
+              .change(
+                  "tag the image as %s on %s".formatted(tag, server),
+                  () -> daemon.require("POST", path, null));
+        }
+      } catch (TrivetException e) {
+        session
+            .progress()
+            .say(
+                "warning: run 'docker tag %s %s' on %s, or a build there may delete the image: %s"
+                    .formatted(id.group(1), tag, server, e.getMessage()));
+      }
+    }
+  }
+
   /** Gets the image to a daemon that lacks it: from its registry, or else from the source. */
   void deliver(Daemon source, Daemon target) {
     if (isInRegistry()) {
@@ -98,7 +133,7 @@ record Image(String name, String reference) {
 
   @Override
   public String toString() {
-    Matcher hash = Pattern.compile("sha256:([0-9a-f]{12})").matcher(reference);
+    Matcher hash = SHORT_ID.matcher(reference);
     if (!hash.find()) {
       return name;
     }

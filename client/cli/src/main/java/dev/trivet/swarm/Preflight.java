@@ -32,7 +32,7 @@ final class Preflight {
   }
 
   /**
-   * Afterwards every server has the image, except in a dry run.
+   * Afterwards every server has the image, under a tag that no build moves, except in a dry run.
    *
    * @param newNodes those of the servers on which a node will start
    * @throws TrivetException CHECK_FAILED with the problems of all servers
@@ -57,6 +57,7 @@ final class Preflight {
     } finally {
       received.clear();
     }
+    image.retain(session, servers);
   }
 
   /** The facts of the manager's server, before it is in a swarm. */

@@ -1,0 +1,194 @@
+package dev.trivet.swarm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.stack.StackFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The installer's steps on one Docker daemon of swarm-lab, with an image that has only busybox. */
+@Tag("long")
+final class SingleDaemonIT {
+  private static final Server SERVER = new Server("10.71.0.1", null);
+  private static final Path ROOT = Path.of("..").toAbsolutePath();
+
+  @TempDir private Path directory;
+  private final List<String> printed = new ArrayList<>();
+
+  @BeforeAll
+  static void requireLab() {
+    assumeTrue(
+        System.getProperty("user.name").equals("root")
+            && Stream.of("/usr/sbin/dockerd", "/usr/share/doc/busybox-static", "/dev/fuse")
+                .map(Path::of)
+                .allMatch(Files::exists),
+        "needs root, FUSE, docker.io and busybox-static");
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    shell("\"$LAB\" down");
+  }
+
+  @Test
+  void liveRestoreIsRejectedBeforeThereIsASwarm() throws Exception {
+    try (Session session = start("--live-restore")) {
+      assertThatThrownBy(
+              () ->
+                  ServerPlan.check(
+                      session, Deployment.EMPTY, List.of(SERVER.address()), image(session)))
+          .hasMessageStartingWith("n1 uses live-restore");
+      assertThat(session.hasSwarm()).isFalse();
+    }
+  }
+
+  @Test
+  void theProbeFindsPublicAddressesAndTheMtu() throws Exception {
+    try (Session session = start("")) {
+      Preflight before = check(session);
+      assertThat(before.exposures(List.of(SERVER))).isEmpty();
+      assertThat(before.mtu()).isEqualTo(1500);
+
+      shell(
+          """
+          "$LAB" exec 1 ip link set eth0 mtu 1450
+          "$LAB" exec 1 ip link add public mtu 1300 type bridge
+          "$LAB" exec 1 ip address add 203.0.113.5/24 dev public
+          """);
+
+      Preflight after = check(session);
+      assertThat(after.exposures(List.of(SERVER)))
+          .singleElement()
+          .asString()
+          .contains("public at 203.0.113.5.", "2379/tcp");
+      assertThat(after.mtu()).isEqualTo(1450);
+    }
+  }
+
+  @Test
+  void theImageSurvivesARebuildAndAPrune() throws Exception {
+    try (Session session = start("")) {
+      Image deployed = image(session);
+      var _ = check(session);
+
+      shell("docker build -q --build-arg VERSION=2 -t trivet:0.1 image; docker image prune -f");
+
+      assertThat(image(session)).isNotEqualTo(deployed);
+      assertThat(
+              shell(
+                  "docker run --rm --pull never --network none --entrypoint /bin/busybox "
+                      + deployed.reference()
+                      + " echo runs"))
+          .isEqualTo("runs");
+    }
+  }
+
+  @Test
+  void aServiceGetsTheMtuAndALogLimit() throws Exception {
+    try (Session session = start("")) {
+      new SwarmSetup(session).create(SERVER.address(), List.of());
+      Image image = image(session);
+
+      new Stacks(session, new StackFiles(ROOT.resolve("deploy")))
+          .deployDriver(
+              image,
+              false,
+              Map.of(
+                  "TRIVET_STACK_IMAGE",
+                  image.reference(),
+                  "TRIVET_ENDPOINTS",
+                  "unused",
+                  StackVariables.MTU,
+                  "1450"));
+
+      String container = await().until(() -> shell("docker ps -q"), id -> !id.isEmpty());
+      assertThat(shell("docker exec " + container + " /bin/busybox cat /sys/class/net/eth0/mtu"))
+          .isEqualTo("1400");
+      assertThat(shell("docker inspect -f {{.HostConfig.LogConfig}} " + container))
+          .contains("max-size:10m", "max-file:3");
+    }
+  }
+
+  private static Image image(Session session) {
+    return Image.resolve(session.manager(), "trivet:0.1");
+  }
+
+  private Preflight check(Session session) {
+    Preflight preflight = new Preflight(session, image(session));
+    assertThat(preflight.ofManager().addresses()).contains(SERVER.address());
+    preflight.require(List.of(SERVER), List.of(SERVER));
+    assertThat(printed).noneMatch(line -> line.contains("warning"));
+    return preflight;
+  }
+
+  private Session start(String daemonFlags) throws IOException, InterruptedException {
+    Path context = Files.createDirectory(directory.resolve("image"));
+    Files.writeString(
+        context.resolve("Dockerfile"),
+        """
+        FROM scratch
+        ARG VERSION=1
+        LABEL version=$VERSION
+        COPY busybox /bin/busybox
+        ENTRYPOINT ["/bin/busybox", "sh", "-c", "/bin/busybox sleep 600"]
+        """);
+    shell("LAB_DOCKERD_ARGS+=' " + daemonFlags + "' \"$LAB\" up --bare");
+    shell("cp /bin/busybox image; docker build -q -t trivet:0.1 image");
+    Session session =
+        new Session(
+            new Session.Options(DaemonAddress.parse(dockerHost()), Map.of(), "", null, directory),
+            new Progress(printed::add, Duration.ofMinutes(1), false));
+    session.setManagerAddress(SERVER.address());
+    return session;
+  }
+
+  private String dockerHost() {
+    return "unix://" + directory.resolve("lab/n1/run/docker.sock");
+  }
+
+  /** Returns the standard output of a script that must succeed. */
+  private String shell(String script) throws IOException, InterruptedException {
+    Path errors = directory.resolve("errors");
+    ProcessBuilder builder =
+        new ProcessBuilder("bash", "-ec", script)
+            .directory(directory.toFile())
+            .redirectError(errors.toFile());
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "LAB",
+                ROOT.resolve("chaos-tests/swarm/swarm-lab").toString(),
+                "LAB_DIR",
+                directory.resolve("lab").toString(),
+                "LAB_NAME",
+                "trone",
+                "LAB_NET",
+                "10.71.0",
+                "LAB_NODES",
+                "1",
+                "DOCKER_HOST",
+                dockerHost()));
+    builder.environment().putIfAbsent("DOCKER_BUILDKIT", "0");
+    Process process = builder.start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as("%s: %s", script, Files.readString(errors)).isZero();
+    return output.strip();
+  }
+}
