@@ -109,6 +109,7 @@ record DriverContainer(String image, String endpoints, Access access) {
         "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN"],\
         "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
+        "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
         "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared"]}"""
         .formatted(
             quote(image),

@@ -28,6 +28,7 @@ final class DriverContainerTest {
     assertThat(host.getFieldsOrThrow("CapAdd").getListValue().getValuesList())
         .extracting(Value::getStringValue)
         .containsExactly("SYS_ADMIN");
+    assertThat(host.getFieldsOrThrow("LogConfig").toString()).contains("max-size");
     assertThat(host.getFieldsOrThrow("Devices").toString()).contains("/dev/fuse");
     assertThat(request.getFieldsOrThrow("StopTimeout").getNumberValue())
         .isEqualTo(VolumePlugin.STOP_SECONDS);
