@@ -15,12 +15,14 @@ COPY . .
 RUN MAVEN_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx768m" mvn -B -q -Punchecked -pl deploy -am ${MAVEN_OPTIONS} package
 RUN deploy/image/assemble deploy/target/trivet/lib /opt/trivet
 
-# Keep this stage in step with deploy/image/Dockerfile.
-FROM ${BASE_IMAGE}
+FROM ${BASE_IMAGE} AS base
 # The health check and the driver's agent use busybox, and `trivet swarm` uses ssh.
 RUN if [ ! -x /bin/busybox ] || ! command -v ssh >/dev/null; then \
     apt-get update && apt-get install -y --no-install-recommends busybox-static openssh-client && rm -rf /var/lib/apt/lists/*; \
   fi
+
+# deploy/image/build runs only this stage, with its own base and with files that it has assembled outside Docker.
+FROM base
 COPY --from=build /opt/trivet /opt/trivet
 # Without a UTF-8 locale the JVM corrupts non-ASCII arguments, also under `docker exec`.
 ENV LANG=C.UTF-8
