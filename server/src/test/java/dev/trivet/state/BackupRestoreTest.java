@@ -22,16 +22,23 @@ import dev.trivet.proto.blobs.Piece;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.proto.etcd.AuthEnableRequest;
+import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.PutRequest;
+import dev.trivet.proto.log.AddUser;
+import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.ExpireDue;
+import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.TakeLeadership;
+import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.content.RestoreCleanup;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Listings;
@@ -43,6 +50,7 @@ import dev.trivet.store.Table;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -121,6 +129,42 @@ final class BackupRestoreTest {
         .isEqualTo(source.read(Counter.OBJECT_VERSION::in));
     deleteAll(fresh, BUCKET);
     assertNothingIsStored(fresh);
+  }
+
+  @Test
+  void aClusterWithAuthenticationKeepsItsUsersAndGainsThoseOfTheBackup() {
+    source.accept(addUser("root", 1));
+    source.accept(addUser("app", 1));
+    MemoryBackup backup = source.read(MemoryBackup::new);
+    Command begin = backup.begin(Section.Kind.CLUSTER, "", "");
+    fresh.accept(FeatureLevel.raiseTo(FeatureLevel.HIGHEST).toBuilder());
+    fresh.accept(addUser("root", 2));
+    assertThat(ObjectMachine.error(fresh.apply(begin.toBuilder()))).isEqualTo("RESTORE_REFUSED");
+    fresh.accept(
+        Command.newBuilder()
+            .setGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root")));
+    fresh.accept(Command.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
+
+    Asker root = Asker.newBuilder().setUser("root").build();
+    RestoreJob job = accept(fresh, begin.toBuilder().setAskedBy(root).build());
+    backup
+        .steps(job, fresh.millis, id -> id)
+        .forEach(step -> fresh.accept(step.toBuilder().setAskedBy(root)));
+
+    assertThat(fresh.read(AuthQueries::users)).containsExactly("app", "root");
+    HashedPassword password =
+        fresh.read(rows -> Objects.requireNonNull(AuthQueries.passwordOf(rows, "root")));
+    assertThat(password.getIterations()).isEqualTo(2);
+    assertThat(fresh.read(Counter.AUTH_ENABLED::in)).isEqualTo(1);
+    assertThat(versions(fresh, BUCKET)).isEqualTo(versions(source, BUCKET));
+  }
+
+  private static Command.Builder addUser(String name, int iterations) {
+    return Command.newBuilder()
+        .setAddUser(
+            AddUser.newBuilder()
+                .setName(name)
+                .setPassword(HashedPassword.newBuilder().setIterations(iterations)));
   }
 
   @Test

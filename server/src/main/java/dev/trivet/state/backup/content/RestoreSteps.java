@@ -122,7 +122,15 @@ public final class RestoreSteps {
           "this cluster has volumes or buckets: restore everything into a new cluster, or one"
               + " volume or bucket into this one");
     }
-    RestoreCommands.begin(context, head.getKeys());
+    // A cluster that started with authentication is never without users. They stay, and the backup
+    // adds those with other names.
+    boolean mergesUsers =
+        context.get(Counter.AUTH_ENABLED) != 0 && FeatureLevel.in(rows) >= FeatureLevel.LAYOUT;
+    RestoreCommands.begin(
+        context,
+        mergesUsers
+            ? head.getKeys().toBuilder().clearUsers().clearRoles().build()
+            : head.getKeys());
     long lastVersion = Math.max(context.get(Counter.OBJECT_VERSION), head.getObjectVersion());
     context.set(Counter.OBJECT_VERSION, lastVersion);
   }
