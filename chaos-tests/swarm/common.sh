@@ -2,6 +2,7 @@
 # Functions for tests that run Trivet on a swarm-lab. Set LAB_DIR, LAB_NAME and LAB_NET, source this file, and call start_lab.
 #   KEEP_LAB=1     keep the servers' disks when the test ends; KEEP_LAB=up leaves the servers running
 #   KEEP_IMAGE=1   do not build the image if server 1 has it
+#   IMAGE_ARCHIVE=FILE   load the image from this file, or build it and save it there, so that several runs share one build
 # A test may set `cleanup` to a command that runs before the lab goes down.
 
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
@@ -83,8 +84,26 @@ image_id() { on "$manager" image inspect -f '{{.Id}}' "$1"; }
 
 build_image() { # on server 1
   if [[ -n ${KEEP_IMAGE:-} ]] && image_id "$image" >/dev/null 2>&1; then return; fi
+  if [[ -s ${IMAGE_ARCHIVE:-} ]]; then
+    on 1 load -q -i "$IMAGE_ARCHIVE"
+    return
+  fi
   say "building the image"
   timeout 600 "$home/deploy/image/build" "$image"
+  [[ -z ${IMAGE_ARCHIVE:-} ]] || on 1 save -o "$IMAGE_ARCHIVE" "$image"
+}
+
+# service_image NAME SERVER...: how a service names an image that these servers have. The two image stores give it different ids, so a
+# mixed lab uses a tag as the installer does: with a port that cannot exist, so that swarm's pull makes no connection.
+service_image() {
+  local name=$1 i
+  shift
+  if [[ -z ${LAB_NEW_NODES:-} ]]; then
+    manager=$1 image_id "$name"
+  else
+    for i in "$@"; do on "$i" tag "$name" "localhost:65536/$name"; done
+    echo "localhost:65536/$name"
+  fi
 }
 
 secret() { on "$manager" secret create "$1" - >/dev/null; } # secret NAME <CONTENT
@@ -146,7 +165,7 @@ set_up_auth() { POST_TIMEOUT=30 post 1 "auth/$1" "$2" >/dev/null || fail "auth/$
 deploy_by_hand() {
   local files=$1 i
   timeout 300 "$here/swarm-lab" share-image "$2" >/dev/null
-  TRIVET_STACK_IMAGE=$(image_id "$2")
+  TRIVET_STACK_IMAGE=$(service_image "$2" 1 2 3)
   export TRIVET_STACK_IMAGE TRIVET_STACK_HOST_1=$LAB_NET.1 TRIVET_STACK_HOST_2=$LAB_NET.2 TRIVET_STACK_HOST_3=$LAB_NET.3
   export TRIVET_CACERT=$work/ca.pem TRIVET_USER=root TRIVET_PASSWORD=root-password
   for i in 1 2 3; do on 1 node update --label-add "trivet=$i" "n$i" >/dev/null; done
@@ -182,9 +201,9 @@ install_trivet() {
   use_installed_login
 }
 
-# in_image ARGUMENT...: the quickstart's alias without the caller's directory and variables, on server $manager. The paths are those of that server. Needs LAB_SSH=1.
+# in_image ARGUMENT...: runs the command in a container on server $manager, with the client configuration. Needs LAB_SSH=1.
 in_image() {
   mkdir -p "$XDG_CONFIG_HOME/trivet"
   ON_TIMEOUT=1500 on "$manager" run --rm --pull never --name trivet-command --network host -v /var/run/docker.sock:/var/run/docker.sock \
-    -v "$LAB_DIR/ssh/client:/root/.ssh:ro" -v "$XDG_CONFIG_HOME/trivet:/root/.config/trivet" "$image" "$@"
+    -v "$LAB_DIR/ssh/client:/root/.ssh:ro" -v "$XDG_CONFIG_HOME/trivet:$XDG_CONFIG_HOME/trivet" -e XDG_CONFIG_HOME "$image" "$@"
 }

@@ -5,10 +5,11 @@ export POSTGRES_PASSWORD=example
 committer=
 
 load_postgres_image() { # load_postgres_image SERVER...: the lab has no registry
-  local built i
+  local built
   built=$("$here/test-images" postgres)
-  export POSTGRES_IMAGE=${built##* }
-  for i in "$@"; do on "$i" load -q -i "${built% *}" >/dev/null; done
+  printf '%s\n' "$@" | LAB_NODES=9 xargs -P 3 -I {} "$here/swarm-lab" docker {} load -q -i "${built% *}" >/dev/null
+  POSTGRES_IMAGE=$(service_image trivet-test/postgres:latest "$@")
+  export POSTGRES_IMAGE
 }
 
 # sql_servers SERVER...: the servers that sql tries, in this order. A lost one would cost two seconds each time.
@@ -21,6 +22,9 @@ sql() { PGPASSWORD=$POSTGRES_PASSWORD timeout "${SQL_TIMEOUT:-60}" psql -XAtq -c
 
 deploy_postgres() {
   on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" postgres
+  await_postgres
+}
+await_postgres() {
   sql_servers 1 2 3
   within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'
 }

@@ -36,7 +36,7 @@ record Credentials(
     Map<String, String> contents =
         SecretReader.read(
             session,
-            deployment.anyNode().image(),
+            Image.of(deployment.anyNode()).orAnyOn(session.manager()),
             Stream.concat(Stream.of(ca, caKey, root), certificates.stream()).toList());
     return of(contents, ca, certificates, deployment.secrets());
   }

@@ -103,7 +103,20 @@ record Deployment(
   }
 
   List<String> hosts() {
-    return NUMBERS.stream().map(this::host).toList();
+    return nodes.keySet().stream().sorted().map(this::host).toList();
+  }
+
+  /** Without a node, and without its server if that is down. */
+  Deployment without(int number) {
+    Map<Integer, Service> others = new TreeMap<>(nodes);
+    others.remove(number);
+    return new Deployment(
+        servers.stream()
+            .filter(server -> !(server.isDown() && labelled(number).contains(server)))
+            .toList(),
+        others,
+        agent,
+        secrets);
   }
 
   boolean hasTls() {

@@ -26,6 +26,26 @@ final class Drivers {
     this.session = session;
   }
 
+  /** Lets the agents start on a server with the other image store. The running drivers stay. */
+  void useFixedTag(Deployment deployment, Image image) {
+    Service agent = deployment.agent();
+    if (agent != null
+        && image.isByFixedTag()
+        && image.isSame(Image.of(agent))
+        && !agent.image().equals(image.reference())) {
+      session
+          .progress()
+          .change(
+              "name the volume drivers' image " + image.reference(),
+              () ->
+                  session
+                      .swarm()
+                      .update(
+                          Deployment.AGENT,
+                          service -> service.setImage(image.name(), image.reference())));
+    }
+  }
+
   /** READY, OUTDATED or a problem, for each server on which the swarm starts tasks. */
   Map<Server, String> states() {
     Service agent = session.swarm().service(Deployment.AGENT);

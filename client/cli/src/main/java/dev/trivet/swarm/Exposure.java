@@ -41,7 +41,7 @@ final class Exposure {
     return Optional.of(
         ("warning: %s is public at %s. Unless a firewall blocks them, anyone can reach %s and every"
                 + " port that a service publishes; ufw does not block Docker's ports."
-                + " See docs/how-to/deploy-swarm.md#firewall")
+                + " 'trivet swarm install --firewall' closes them: docs/how-to/deploy-swarm.md#firewall")
             .formatted(server, String.join(", ", addresses), ports));
   }
 

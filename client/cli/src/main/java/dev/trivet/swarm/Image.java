@@ -8,20 +8,35 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Trivet's image. Services name it by its id, or by its digest if it is in a registry. A tag could
  * move, and would make each server ask Docker Hub for an image of that name at every start.
+ *
+ * <p>Docker's two image stores give the same image different ids. So a copied image also has a
+ * <em>fixed tag</em> on every server, made from its id at the source, and services name that tag if
+ * the servers' stores differ.
  *
  * @param name as the operator wrote it
  * @param reference what services run
  */
 record Image(String name, String reference) {
   private static final String DEFAULT = "trivet:0.1";
-  private static final String RETAINED = "trivet-deployed";
-  private static final Pattern SHORT_ID = Pattern.compile("sha256:([0-9a-f]{12})");
+
+  /**
+   * Swarm pulls a tag before every start. No such port exists, so that fails without a connection.
+   */
+  private static final String REPOSITORY = "localhost:65536/trivet";
+
+  /** Set by deploy/host/trivet to the image that it has unpacked. */
+  private static final String WRAPPED = "trivet.image";
+
+  private static final Pattern SHORT_ID =
+      Pattern.compile("(?:sha256|" + REPOSITORY + "):([0-9a-f]{12})");
   private static final Pattern NAME = Pattern.compile("(?!.*\\.\\.)[a-zA-Z0-9][\\w.:/@-]{0,400}");
   private static final Pattern OWN_CONTAINER =
       Pattern.compile("/containers/([0-9a-f]{64})/hostname");
@@ -42,7 +57,8 @@ record Image(String name, String reference) {
       throw ErrorCode.INVALID_ARGUMENT.exception("'" + name + "' is not an image name");
     }
     String registryError = "";
-    if (name.contains("/")) {
+    boolean isFixedTag = name.startsWith(REPOSITORY + ":");
+    if (name.contains("/") && !isFixedTag) {
       Daemon.Reply found = daemon.send("GET", "/distribution/" + name + "/json", null);
       if (found.isOk()) {
         return new Image(
@@ -55,10 +71,18 @@ record Image(String name, String reference) {
           "Docker at %s does not have the image %s%s; build or pull it there, or name another with --image"
               .formatted(daemon.address(), name, registryError));
     }
-    return new Image(name, idOf(daemon, name));
+    return new Image(name, isFixedTag ? name : idOf(daemon, name));
+  }
+
+  /** Whether this program was unpacked from an image, normally the deployed one. */
+  static boolean isWrapped() {
+    return System.getProperty(WRAPPED) != null;
   }
 
   private static String ownImage(Daemon daemon) {
+    if (isWrapped()) {
+      return System.getProperty(WRAPPED);
+    }
     try {
       Matcher id = OWN_CONTAINER.matcher(Files.readString(Path.of("/proc/self/mountinfo")));
       if (id.find()) {
@@ -83,52 +107,89 @@ record Image(String name, String reference) {
   }
 
   /**
-   * Tags the image by its id on these servers. Otherwise a build that takes over its tag deletes it
-   * (containerd's store) or leaves it to the next prune (the classic store). A server that cannot
-   * be reached gets a warning.
+   * The same image, named by its fixed tag. An image that services pull, or name by another tag,
+   * has none.
    */
-  void retain(Session session, List<Server> servers) {
+  Image byFixedTag() {
     Matcher id = SHORT_ID.matcher(reference);
-    if (!id.lookingAt()) {
-      return; // Services pull it or name it by a tag.
+    return id.lookingAt() ? new Image(name, REPOSITORY + ":" + id.group(1)) : this;
+  }
+
+  boolean isByFixedTag() {
+    return reference.startsWith(REPOSITORY + ":");
+  }
+
+  boolean isSame(Image other) {
+    return byFixedTag().reference.equals(other.byFixedTag().reference);
+  }
+
+  /** A name under which the daemon has this image. */
+  Optional<String> nameOn(Daemon daemon) {
+    return Stream.of(reference, byFixedTag().reference, reference.replace(REPOSITORY + ":", ""))
+        .distinct()
+        .filter(daemon::hasImage)
+        .findFirst();
+  }
+
+  /**
+   * This image if the daemon has or can pull it, or else another of Trivet's, for a helper that
+   * needs only busybox.
+   */
+  String orAnyOn(Daemon daemon) {
+    return nameOn(daemon)
+        .or(
+            () ->
+                Optional.of(ownImage(daemon))
+                    .filter(own -> !isInRegistry() && daemon.hasImage(own))
+                    .map(own -> idOf(daemon, own)))
+        .orElse(reference);
+  }
+
+  /**
+   * Adds the fixed tag. Without it, a build that takes over the image's name deletes the image
+   * (containerd's store) or leaves it to the next prune (the classic store).
+   */
+  void retain(Session session, Server server) {
+    Image tagged = byFixedTag();
+    if (!tagged.isByFixedTag()) {
+      return;
     }
-    String tag = RETAINED + ":" + id.group(1);
-    for (Server server : servers) {
-      try {
-        Daemon daemon = session.daemonOf(server);
-        if (!daemon.hasImage(tag)) {
-          String path = "/images/%s/tag?repo=%s&tag=%s".formatted(reference, RETAINED, id.group(1));
-          session
-              .progress()
-              .change(
-                  "tag the image as %s on %s".formatted(tag, server),
-                  () -> daemon.require("POST", path, null));
-        }
-      } catch (TrivetException e) {
-        session
-            .progress()
-            .say(
-                "warning: run 'docker tag %s %s' on %s, or a build there may delete the image: %s"
-                    .formatted(id.group(1), tag, server, e.getMessage()));
-      }
+    Daemon daemon = session.daemonOf(server);
+    if (!daemon.hasImage(tagged.reference)) {
+      session
+          .progress()
+          .change(
+              "tag the image as %s on %s".formatted(tagged.reference, server),
+              () -> tag(daemon, nameOn(daemon).orElse(reference)));
     }
   }
 
-  /** Gets the image to a daemon that lacks it: from its registry, or else from the source. */
-  void deliver(Daemon source, Daemon target) {
+  private void tag(Daemon daemon, String presentName) {
+    String tag = byFixedTag().reference.substring(REPOSITORY.length() + 1);
+    daemon.require(
+        "POST", "/images/%s/tag?repo=%s&tag=%s".formatted(presentName, REPOSITORY, tag), null);
+  }
+
+  /**
+   * Gets the image to a daemon that lacks it: from its registry, or else from the source.
+   *
+   * @return the names to delete there to undo this
+   */
+  List<String> deliver(Daemon source, Daemon target) {
     if (isInRegistry()) {
       target.pull(reference);
-      return;
+      return List.of(reference);
     }
+    String present = nameOn(source).orElse(reference);
     // Saving by name keeps the tag, so that the operator can run commands on that server too.
     boolean isStillNamed =
-        source.hasImage(name) && idOf(source, name).equals(idOf(source, reference));
-    source.copyImage(isStillNamed ? name : reference, target);
-    if (!target.hasImage(reference)) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "Docker at %s gave %s another id, because only one of the two daemons uses the containerd image store; use the same store on all servers, or an image in a registry"
-              .formatted(target.address(), name));
+        source.hasImage(name) && idOf(source, name).equals(idOf(source, present));
+    String loaded = source.transferImage(isStillNamed ? name : present, target);
+    if (!byFixedTag().isByFixedTag()) {
+      return List.of(loaded);
     }
+    tag(target, loaded);
+    return List.of(byFixedTag().reference, loaded);
   }
 
   @Override
@@ -137,7 +198,7 @@ record Image(String name, String reference) {
     if (!hash.find()) {
       return name;
     }
-    return name.startsWith("sha256:")
+    return SHORT_ID.matcher(name).lookingAt()
         ? hash.group(1)
         : name.split("@", 2)[0] + " (" + hash.group(1) + ")";
   }

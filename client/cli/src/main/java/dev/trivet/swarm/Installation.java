@@ -27,6 +27,7 @@ public final class Installation {
    * @param certificateNames DNS names and addresses besides those of the servers
    * @param nodeMemoryBytes 0 for the default of the stack file
    * @param stackDirectory where to write the stack files; null for nowhere
+   * @param wantsFirewall whether to close the public interfaces
    */
   public record Request(
       List<String> servers,
@@ -34,7 +35,19 @@ public final class Installation {
       boolean isInsecure,
       List<String> certificateNames,
       long nodeMemoryBytes,
-      @Nullable Path stackDirectory) {}
+      @Nullable Path stackDirectory,
+      boolean wantsFirewall) {
+    /** Without a firewall. */
+    public Request(
+        List<String> servers,
+        String image,
+        boolean isInsecure,
+        List<String> certificateNames,
+        long nodeMemoryBytes,
+        @Nullable Path stackDirectory) {
+      this(servers, image, isInsecure, certificateNames, nodeMemoryBytes, stackDirectory, false);
+    }
+  }
 
   /**
    * How to use the installed cluster.
@@ -72,13 +85,16 @@ public final class Installation {
           "this server is not in a swarm; to create one, give the addresses of three servers: 'trivet swarm install ADDRESS ADDRESS ADDRESS'");
     }
     Deployment before = hasSwarm ? Deployment.read(session.swarm()) : Deployment.EMPTY;
-    Image image = chooseImage(before);
-    ServerPlan servers = ServerPlan.check(session, before, request.servers(), image);
-    servers.warnAboutNetwork();
+    ServerPlan servers = ServerPlan.check(session, before, request.servers(), chooseImage(before));
 
     if (hasSwarm && !progress.isDryRun()) {
       HelperTask.removeAbandoned(session);
     }
+    Image image = servers.retainImage();
+    // Before the swarm opens its first port.
+    servers.protect(before, image, request.wantsFirewall());
+    servers.warnAboutNetwork();
+    new Drivers(session).useFixedTag(before, image);
     servers.apply();
     boolean isNew = before.nodes().isEmpty();
     boolean isSecure = isNew ? !request.isInsecure() : before.hasTls();
@@ -173,6 +189,7 @@ public final class Installation {
     if (before.agent() == null) {
       progress.say("would deploy the volume driver as the stack " + Deployment.DRIVER_STACK);
     }
+    progress.say("would install /usr/local/bin/trivet on the managers");
     progress.say("would write the client configuration to " + session.options().clientDirectory());
   }
 
@@ -182,7 +199,8 @@ public final class Installation {
       ServerPlan servers,
       boolean isSecure,
       Map<String, String> variables) {
-    // Everything is read first, so that nothing delays authentication once the nodes are up.
+    // Everything is read first: the nodes of an older image are open until this enables
+    // authentication.
     Set<String> names = session.swarm().secrets().keySet();
     String caName = variables.getOrDefault(StackVariables.AUTHORITY, "");
     String caKeyName = Secrets.current(Secrets.CA_KEY, names);
@@ -217,6 +235,7 @@ public final class Installation {
             () -> stacks.deployNodes(image, isSecure, variables));
       }
       Nodes nodes = new Nodes(session, cluster);
+      progress.say("log in to the cluster");
       nodes.awaitFirstLogin();
       Users users = new Users(session, cluster);
       if (managesUsers) {
@@ -263,6 +282,7 @@ public final class Installation {
       if (!Secrets.of(Secrets.CA_KEY, names).isEmpty()) {
         new Secrets(session).removeUnusedCertificates(); // Those of an interrupted run.
       }
+      new HostPrograms(session, image).installWrapper();
       Deployment.NUMBERS.forEach(nodes::awaitRunning);
       nodes.awaitHealthy(Deployment.NUMBERS);
       progress.say("the cluster is healthy");

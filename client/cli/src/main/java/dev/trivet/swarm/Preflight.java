@@ -7,11 +7,13 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmNode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Checks servers and gets the image to them. The two go together because the checks run in the
@@ -21,10 +23,14 @@ final class Preflight {
   /** What Docker assumes of the network below an overlay network. */
   static final int DEFAULT_MTU = 1500;
 
+  private static final HostScript PROBE =
+      new HostScript(HostFacts.SCRIPT, Map.of("/host-dev", "/dev"), List.of());
+
   private final Session session;
   private final Image image;
-  private final List<Daemon> received = new ArrayList<>();
+  private final Map<Daemon, List<String>> received = new HashMap<>();
   private final Map<Server, HostFacts> probed = new LinkedHashMap<>();
+  private boolean hasOtherId;
 
   Preflight(Session session, Image image) {
     this.session = session;
@@ -32,16 +38,18 @@ final class Preflight {
   }
 
   /**
-   * Afterwards every server has the image, under a tag that no build moves, except in a dry run.
+   * Afterwards every server has the image, except in a dry run.
    *
    * @param newNodes those of the servers on which a node will start
    * @throws TrivetException CHECK_FAILED with the problems of all servers
    */
   void require(List<Server> servers, Collection<Server> newNodes) {
     String architecture =
-        image.isInRegistry() || !session.manager().hasImage(image.reference())
-            ? ""
-            : session.manager().get("/images/" + image.reference() + "/json").text("Architecture");
+        image
+            .nameOn(session.manager())
+            .filter(_ -> !image.isInRegistry())
+            .map(name -> session.manager().get("/images/" + name + "/json").text("Architecture"))
+            .orElse("");
     try {
       failOnProblems(servers, server -> Requirements.ofEngine(reportOf(server), architecture));
       failOnProblems(
@@ -52,12 +60,72 @@ final class Preflight {
           server -> Requirements.ofConfiguration(session.daemonOf(server).get("/info")));
       failOnProblems(servers, server -> checkHost(server, newNodes.contains(server)));
     } catch (TrivetException e) {
-      received.forEach(daemon -> daemon.send("DELETE", "/images/" + image.reference(), null));
+      received.forEach(
+          (daemon, names) -> names.forEach(name -> daemon.send("DELETE", "/images/" + name, null)));
       throw e;
     } finally {
       received.clear();
     }
-    image.retain(session, servers);
+  }
+
+  /**
+   * Gives the image its fixed tag on these servers, once all checks have passed.
+   *
+   * @return the image as services must name it
+   * @throws TrivetException DOCKER_FAILED if services need the tag and a server cannot get it
+   */
+  Image retain(List<Server> servers) {
+    Image result = hasOtherId ? image.byFixedTag() : image;
+    for (Server server : servers) {
+      try {
+        image.retain(session, server);
+      } catch (TrivetException e) {
+        if (!result.equals(image)) {
+          throw e.code()
+              .exception(
+                  "the servers use different image stores, so the image needs a tag on %s: %s"
+                      .formatted(server, e.getMessage()),
+                  e);
+        }
+        if (!image.isByFixedTag()) {
+          session
+              .progress()
+              .say(
+                  "warning: unless you have run 'docker tag %s %s' on %s, a build there may delete the image: %s"
+                      .formatted(
+                          image.reference(),
+                          image.byFixedTag().reference(),
+                          server,
+                          e.getMessage()));
+        }
+      }
+    }
+    return result;
+  }
+
+  /**
+   * Readies a server for one more node of a deployment: the checks, the image and the firewall.
+   *
+   * @param deployment without a server that this one replaces
+   * @return the image as that node's service must name it
+   */
+  Image prepare(Server server, Deployment deployment) {
+    require(List.of(server), List.of(server));
+    List<Server> servers =
+        Stream.concat(
+                Stream.of(server),
+                deployment.usableServers().stream()
+                    .filter(other -> !Placement.isSame(other, server)))
+            .toList();
+    Image result = retain(hasOtherId ? servers : List.of(server));
+    HostPrograms programs = new HostPrograms(session, result);
+    if (programs.hasFirewall()) {
+      programs.installFirewall(servers, deployment);
+    } else {
+      exposures(List.of(server)).forEach(session.progress()::say);
+    }
+    new Drivers(session).useFixedTag(deployment, result);
+    return result;
   }
 
   /** The facts of the manager's server, before it is in a swarm. */
@@ -69,7 +137,7 @@ final class Preflight {
       session.progress().say("pull " + image);
       session.manager().pull(image.reference());
     }
-    return Probe.direct(session.manager(), image);
+    return parse(PROBE.direct(session.manager(), image));
   }
 
   /** A warning for each checked server that has a public address. */
@@ -113,21 +181,18 @@ final class Preflight {
   private Optional<HostFacts> probe(Server server) {
     session.progress().say("check " + server);
     if (!session.isDirect(server)) {
-      Optional<HostFacts> facts = Probe.throughSwarm(session, server, image);
+      Optional<HostFacts> facts = PROBE.throughSwarm(session, server, image).map(Preflight::parse);
       if (facts.isPresent()) {
         return facts;
       }
     }
     Daemon daemon = session.daemonOf(server);
-    if (!daemon.hasImage(image.reference())) {
+    if (image.nameOn(daemon).isEmpty()) {
       session
           .progress()
           .change(
               (image.isInRegistry() ? "pull %s on %s" : "copy %s to %s").formatted(image, server),
-              () -> {
-                image.deliver(session.manager(), daemon);
-                received.add(daemon);
-              });
+              () -> received.put(daemon, image.deliver(session.manager(), daemon)));
       if (session.progress().isDryRun()) {
         session
             .progress()
@@ -138,6 +203,15 @@ final class Preflight {
         return Optional.empty();
       }
     }
-    return Optional.of(Probe.direct(daemon, image));
+    hasOtherId |= !daemon.hasImage(image.reference());
+    return Optional.of(parse(PROBE.direct(daemon, image)));
+  }
+
+  private static HostFacts parse(List<String> lines) {
+    if (!lines.contains("done")) {
+      throw ErrorCode.DOCKER_FAILED.exception(
+          "the check of a server did not finish: " + String.join(" ", lines));
+    }
+    return HostFacts.parse(lines);
   }
 }

@@ -20,6 +20,7 @@ final class ServerPlan {
   private final List<Server> checked;
   private final @Nullable Server founder;
   private final Set<String> addressesInUse;
+  private List<String> exposures = List.of();
 
   private ServerPlan(
       Session session,
@@ -92,6 +93,30 @@ final class ServerPlan {
     return servers.stream().anyMatch(other -> Placement.isSame(other, server));
   }
 
+  /** Keeps the image on the servers, and returns it as services must name it. */
+  Image retainImage() {
+    return preflight.retain(checked);
+  }
+
+  /**
+   * Installs the firewall if it is wanted or in use, and otherwise warns about public addresses.
+   */
+  void protect(Deployment deployment, Image image, boolean wantsFirewall) {
+    HostPrograms programs = new HostPrograms(session, image);
+    if (wantsFirewall || programs.hasFirewall()) {
+      programs.installFirewall(checked, deployment);
+    } else {
+      exposures =
+          preflight.exposures(
+              checked.stream()
+                  .filter(
+                      server ->
+                          nodeServers.contains(server)
+                              || deployment.hosts().contains(server.address()))
+                  .toList());
+    }
+  }
+
   /** Creates or extends the swarm, and labels the nodes' servers. */
   void apply() {
     SwarmSetup setup = new SwarmSetup(session);
@@ -119,7 +144,7 @@ final class ServerPlan {
 
   /** Reports public addresses and a low MTU, which the operator must act on. */
   void warnAboutNetwork() {
-    preflight.exposures(nodeServers).forEach(session.progress()::say);
+    exposures.forEach(session.progress()::say);
     if (mtu() < Preflight.DEFAULT_MTU) {
       session
           .progress()

@@ -92,6 +92,7 @@ public final class ServerReplacement {
       }
       addMember(cluster, nodes);
     }
+    new HostPrograms(session, Image.of(deployment.node(number))).installWrapper();
     if (deployment.agent() != null) {
       updateDrivers(hosts);
     }
@@ -131,9 +132,9 @@ public final class ServerReplacement {
       names.removeIf(deployment.host(number)::equals);
       issued = credentials.authority(caKey).issue(names, Instant.now());
     }
-    Preflight preflight = new Preflight(session, Image.of(deployment.node(number)));
-    preflight.require(List.of(server), List.of(server));
-    preflight.exposures(List.of(server)).forEach(progress::say);
+    Image image =
+        new Preflight(session, Image.of(deployment.node(number)))
+            .prepare(server, deployment.without(number));
 
     SwarmSetup setup = new SwarmSetup(session);
     for (SwarmNode old : deployment.labelled(number)) {
@@ -146,6 +147,11 @@ public final class ServerReplacement {
     if (server.node() == null) {
       setup.join(server);
     }
+    session
+        .swarm()
+        .update(
+            Deployment.serviceName(number),
+            service -> service.setImage(image.name(), image.reference()));
     // The label comes last: until then the swarm has no server on which to start the node.
     progress.change(
         "give " + member + " the address " + server.address(),

@@ -9,9 +9,11 @@ import dev.trivet.swarm.docker.SwarmApi;
 import dev.trivet.swarm.docker.SwarmNode;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ public final class Session implements AutoCloseable {
   private final Progress progress;
   private final Daemon manager;
   private final Map<DaemonAddress, Daemon> others = new HashMap<>();
+  private final Set<String> reached = new HashSet<>();
   private String managerAddress = "";
 
   public Session(Options options, Progress progress) {
@@ -140,8 +143,12 @@ public final class Session implements AutoCloseable {
     return unlisted;
   }
 
+  static boolean isAddress(String name) {
+    return IPV4.matcher(name).matches();
+  }
+
   static void requireAddress(String name) {
-    if (!IPV4.matcher(name).matches()) {
+    if (!isAddress(name)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "'"
               + name
@@ -151,7 +158,10 @@ public final class Session implements AutoCloseable {
 
   /** Whether the server's daemon is known to be reachable, without trying ssh. */
   boolean isDirect(Server server) {
-    return server.node() == null || isManager(server) || named(server).isPresent();
+    return server.node() == null
+        || isManager(server)
+        || named(server).isPresent()
+        || reached.contains(server.address());
   }
 
   /**
@@ -183,6 +193,7 @@ public final class Session implements AutoCloseable {
       throw ErrorCode.CHECK_FAILED.exception(
           "the Docker daemon at %s is not that of %s".formatted(address, server));
     }
+    reached.add(server.address());
     return daemon;
   }
 

@@ -1,6 +1,7 @@
 package dev.trivet.swarm;
 
 import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.stack.StackFiles;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,6 +33,10 @@ final class StackVariables {
       variables.put(
           CERTIFICATE, secret(deployment, Deployment.CERTIFICATE_FILE, Secrets.CERTIFICATE));
       variables.put(KEY, secret(deployment, Deployment.KEY_FILE, Secrets.KEY));
+      String root = secret(deployment, "trivet-root-password", Secrets.ROOT_PASSWORD);
+      if (!root.isEmpty()) {
+        variables.put(StackFiles.ROOT_PASSWORD, root);
+      }
       Service agent = deployment.agent();
       String password = agent == null ? "" : agent.secret("password");
       variables.put(

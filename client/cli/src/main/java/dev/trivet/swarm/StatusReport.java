@@ -67,7 +67,9 @@ public record StatusReport(
     for (int number : Deployment.NUMBERS) {
       nodes.add(describe(session, deployment, status, number, problems));
     }
-    if (deployment.nodes().values().stream().map(Service::image).distinct().count() > 1) {
+    if (!deployment.nodes().values().stream()
+        .map(Image::of)
+        .allMatch(Image.of(deployment.anyNode())::isSame)) {
       problems.add("the nodes run different images; finish with 'trivet swarm upgrade'");
     }
     Optional<Instant> expiry =

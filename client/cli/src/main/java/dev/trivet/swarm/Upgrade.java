@@ -1,5 +1,6 @@
 package dev.trivet.swarm;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Service;
 import java.util.List;
@@ -23,13 +24,18 @@ public final class Upgrade {
     Progress progress = session.progress();
     Deployment deployment = Deployment.require(session);
     HelperTask.removeAbandoned(session);
-    Image image = Image.resolve(session.manager(), imageName);
-    Image previous = previous(deployment, image);
+    Image next =
+        Image.resolve(
+            session.manager(),
+            imageName.isBlank() && Image.isWrapped() ? deployedName(deployment) : imageName);
+    Image previous = previous(deployment, next);
     try (ClusterConnection cluster =
         new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment))) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
-      new Preflight(session, image).require(deployment.usableServers(), List.of());
+      Preflight preflight = new Preflight(session, next);
+      preflight.require(deployment.usableServers(), List.of());
+      Image image = preflight.retain(deployment.usableServers());
       Consumer<Service> change = service -> service.setImage(image.name(), image.reference());
       try {
         nodes.roll("with " + image, change);
@@ -45,6 +51,7 @@ public final class Upgrade {
                     .formatted(e.getMessage(), previous.reference()),
                 e);
       }
+      new HostPrograms(session, image).installWrapper();
       if (finalizes) {
         nodes.awaitHealthy(Deployment.NUMBERS);
         progress.say("finalize the upgrade");
@@ -54,12 +61,24 @@ public final class Upgrade {
     }
   }
 
+  /**
+   * The wrapper's own image is the deployed one, so its default is a newer build under the same
+   * name.
+   */
+  private static String deployedName(Deployment deployment) {
+    if (deployment.nodes().values().stream().map(Service::imageName).distinct().count() > 1) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the nodes run different images; name the one to use with --image");
+    }
+    return deployment.anyNode().imageName();
+  }
+
   /** After an interruption, some services have the new image already. */
   private static Image previous(Deployment deployment, Image next) {
     return Stream.concat(
             deployment.nodes().values().stream(), Stream.ofNullable(deployment.agent()))
         .map(Image::of)
-        .filter(image -> !image.reference().equals(next.reference()))
+        .filter(image -> !image.isSame(next))
         .findFirst()
         .orElse(next);
   }

@@ -25,7 +25,8 @@ final class Users {
   }
 
   /**
-   * Turns authentication on, before anything else, because the cluster is open until then.
+   * Turns authentication on where the nodes have not: with an older image, or after {@code auth
+   * disable}.
    *
    * @throws TrivetException CHECK_FAILED if another client made a user meanwhile
    */

@@ -46,6 +46,13 @@ final class SwarmInstallCommand implements Callable<Integer> {
   private boolean isInsecure;
 
   @Option(
+      names = "--firewall",
+      description =
+          "First close each server's public interfaces to all new connections but ssh, also those"
+              + " to its other services. The rules survive a reboot, and servers that are added later get them too.")
+  private boolean wantsFirewall;
+
+  @Option(
       names = "--cert-name",
       paramLabel = "NAME",
       description = "Another DNS name or address for the nodes' certificate.")
@@ -90,7 +97,8 @@ final class SwarmInstallCommand implements Callable<Integer> {
             isInsecure,
             SwarmOptions.words(certificateNames),
             memory,
-            stackDirectory);
+            stackDirectory,
+            wantsFirewall);
     try (Session session = swarm.open(output, login, isDryRun)) {
       new Installation(session, StackFiles.shipped(), request)
           .run()
@@ -143,7 +151,9 @@ final class SwarmInstallCommand implements Callable<Integer> {
     output.line(
         "  Give a volume 'driver: trivet' in a stack file, as deploy/examples/postgres.yml does.");
     output.line(
-        "  Close ports 2379 to 2381 and 9000 on public addresses: docs/how-to/deploy-swarm.md#firewall");
+        wantsFirewall
+            ? "  Open your services' public ports: docs/how-to/deploy-swarm.md#firewall"
+            : "  Keep ports 2379 to 2381 and 9000 closed on public addresses: docs/how-to/deploy-swarm.md#firewall");
     output.line("  Check on the deployment with 'trivet swarm status'.");
   }
 }

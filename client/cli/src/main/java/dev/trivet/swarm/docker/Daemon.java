@@ -12,6 +12,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ public final class Daemon implements AutoCloseable {
   private static final Duration IMAGE_TIMEOUT = Duration.ofHours(1);
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
   private static final byte[] NO_BODY = {};
+  private static final Pattern LOADED = Pattern.compile("Loaded image(?: ID)?: ([\\w.:/@-]+)");
 
   private final DaemonAddress address;
   private @Nullable Open open;
@@ -124,6 +127,11 @@ public final class Daemon implements AutoCloseable {
 
   /** Streams an image to another daemon, like {@code docker save | docker load}. */
   public void copyImage(String image, Daemon target) {
+    var _ = transferImage(image, target);
+  }
+
+  /** Like {@link #copyImage}, and returns the image's name or id on the target. */
+  public String transferImage(String image, Daemon target) {
     String from = "/images/" + image + "/get";
     String to = "/images/load?quiet=1";
     Reply loaded =
@@ -137,6 +145,8 @@ public final class Daemon implements AutoCloseable {
               return target.run(IMAGE_TIMEOUT, http -> read(http.upload(to, saved.body())));
             });
     target.checkProgress(loaded, to);
+    Matcher name = LOADED.matcher(new String(loaded.body, UTF_8));
+    return name.find() ? name.group(1) : image;
   }
 
   /** A long operation responds with 200, and reports an error among its progress messages. */

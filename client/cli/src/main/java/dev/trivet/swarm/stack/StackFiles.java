@@ -20,7 +20,13 @@ import org.yaml.snakeyaml.error.YAMLException;
 
 /** The directory with the stack files of this version. */
 public record StackFiles(Path directory) {
-  private static final List<String> NODES = List.of("stack.yml", "stack-tls.yml");
+  /**
+   * The variable that names the secret with root's password. Without it, stack-auth.yml is left
+   * out.
+   */
+  public static final String ROOT_PASSWORD = "TRIVET_STACK_ROOT_PASSWORD";
+
+  private static final List<String> NODES = List.of("stack.yml", "stack-tls.yml", "stack-auth.yml");
   private static final List<String> DRIVER = List.of("driver-stack.yml", "driver-access.yml");
   private static final String OPTIONS = "node.options";
   private static final Pattern VARIABLE =
@@ -38,7 +44,8 @@ public record StackFiles(Path directory) {
   }
 
   public Stack nodes(String name, boolean isSecure, Map<String, String> variables) {
-    return load(name, isSecure ? NODES : NODES.subList(0, 1), variables);
+    List<String> secure = variables.containsKey(ROOT_PASSWORD) ? NODES : NODES.subList(0, 2);
+    return load(name, isSecure ? secure : NODES.subList(0, 1), variables);
   }
 
   public Stack driver(String name, boolean isSecure, Map<String, String> variables) {

@@ -22,10 +22,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The installer's steps on one Docker daemon of swarm-lab, with an image that has only busybox. */
+/** The installer's steps on Docker daemons of swarm-lab, with an image that has only busybox. */
 @Tag("long")
-final class SingleDaemonIT {
+final class InstallerStepsIT {
   private static final Server SERVER = new Server("10.71.0.1", null);
+  private static final Server SECOND = new Server("10.71.0.2", null);
   private static final Path ROOT = Path.of("..").toAbsolutePath();
 
   @TempDir private Path directory;
@@ -125,6 +126,64 @@ final class SingleDaemonIT {
     }
   }
 
+  @Test
+  void theHostProgramsAreInstalledAndAForeignCommandStays() throws Exception {
+    try (Session session = start("")) {
+      new SwarmSetup(session).create(SERVER.address(), List.of());
+      await().until(() -> session.swarm().nodes().getFirst().isUsable());
+      HostPrograms programs = new HostPrograms(session, image(session));
+      shell("\"$LAB\" exec 1 sh -c 'ip route add default dev eth0; rm -f /usr/local/bin/trivet'");
+      assertThat(programs.hasFirewall()).isFalse();
+
+      programs.installFirewall(List.of(SERVER), Deployment.EMPTY);
+      programs.installWrapper();
+
+      assertThat(programs.hasFirewall()).isTrue();
+      assertThat(shell("\"$LAB\" exec 1 iptables -t mangle -S")).contains("-i eth0 -j DROP");
+      assertThat(shell("\"$LAB\" exec 1 env HOME=/srv A=b trivet 'c d'")).isEqualTo("b c d");
+      HostScript rules =
+          new HostScript(
+              "/bin/busybox chroot /host /usr/local/sbin/trivet-firewall apply",
+              Map.of("/host", "/"),
+              List.of("CAP_NET_ADMIN"));
+      assertThat(
+              rules
+                  .throughSwarm(
+                      session, Server.of(session.swarm().nodes().getFirst()), image(session))
+                  .orElseThrow())
+          .anyMatch(line -> line.startsWith("closed eth0"));
+
+      shell("\"$LAB\" exec 1 sh -c 'echo foreign >/usr/local/bin/trivet'");
+      programs.installWrapper();
+      assertThat(shell("\"$LAB\" exec 1 cat /usr/local/bin/trivet")).isEqualTo("foreign");
+    }
+  }
+
+  /** Set LAB_NEW_ENGINE, and LAB_NEW_NODES to 1 or 2, for daemons with different image stores. */
+  @Test
+  void aCopiedImageHasOneNameOnBothDaemonsThatSurvivesPruningAllImages() throws Exception {
+    try (Session session = start("")) {
+      shell("LAB_NODES=2 \"$LAB\" start-node 2");
+      List<Server> servers = List.of(SERVER, SECOND);
+      Preflight preflight = new Preflight(session, image(session));
+      preflight.require(servers, servers);
+      Image image = preflight.retain(servers);
+
+      for (int number : List.of(1, 2)) {
+        assertThat(
+                shell(
+                    """
+    export DOCKER_HOST=unix://$LAB_DIR/n%d/run/docker.sock
+    docker create --pull never %2$s >&2
+    docker image prune -af >&2
+    docker run --pull never --network none --entrypoint /bin/busybox %2$s echo runs
+    """
+                        .formatted(number, image.reference())))
+            .isEqualTo("runs");
+      }
+    }
+  }
+
   private static Image image(Session session) {
     return Image.resolve(session.manager(), "trivet:0.1");
   }
@@ -133,6 +192,7 @@ final class SingleDaemonIT {
     Preflight preflight = new Preflight(session, image(session));
     assertThat(preflight.ofManager().addresses()).contains(SERVER.address());
     preflight.require(List.of(SERVER), List.of(SERVER));
+    var _ = preflight.retain(List.of(SERVER));
     assertThat(printed).noneMatch(line -> line.contains("warning"));
     return preflight;
   }
@@ -146,13 +206,27 @@ final class SingleDaemonIT {
         ARG VERSION=1
         LABEL version=$VERSION
         COPY busybox /bin/busybox
+        COPY trivet /opt/trivet
         ENTRYPOINT ["/bin/busybox", "sh", "-c", "/bin/busybox sleep 600"]
         """);
     shell("LAB_DOCKERD_ARGS+=' " + daemonFlags + "' \"$LAB\" up --bare");
-    shell("cp /bin/busybox image; docker build -q -t trivet:0.1 image");
+    shell(
+        """
+    cp /bin/busybox image
+    mkdir -p image/trivet/deploy
+    cp -r "${LAB%/*}/../../deploy/host" image/trivet/deploy
+    touch image/trivet/class-path
+    echo 'echo "$A" "$1"' >image/trivet/entrypoint
+    docker build -q -t trivet:0.1 image
+    """);
     Session session =
         new Session(
-            new Session.Options(DaemonAddress.parse(dockerHost()), Map.of(), "", null, directory),
+            new Session.Options(
+                DaemonAddress.parse(dockerHost()),
+                Map.of(SECOND.address(), DaemonAddress.parse(dockerHost().replace("/n1/", "/n2/"))),
+                "",
+                null,
+                directory),
             new Progress(printed::add, Duration.ofMinutes(1), false));
     session.setManagerAddress(SERVER.address());
     return session;
