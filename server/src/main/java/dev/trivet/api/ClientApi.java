@@ -246,7 +246,8 @@ public final class ClientApi implements AutoCloseable {
         new SpaceMonitor(
             floors.report().disk(),
             () -> reports.of(floors.peers().others()).values(),
-            floors.store());
+            floors.store(),
+            floors.extents()::spreadRoom);
     SecretKeys secretKeys = new SecretKeys(floors.accessKeySecret(), new SecureRandom());
     ObjectStore objects =
         new ObjectStore(

@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -35,6 +36,7 @@ public final class Cleaner {
   private final Store store;
   private final CommandLog log;
   private final DiskSpace disk;
+  private final ExtentStorage extents;
   private final InstantSource clock;
   private final CleanerPolicy policy;
   private final SliceCopier copier;
@@ -61,6 +63,7 @@ public final class Cleaner {
     this.store = store;
     this.log = log;
     this.disk = disk;
+    this.extents = extents;
     this.clock = clock;
     this.policy = policy;
     this.copier = new SliceCopier(store, log, extents);
@@ -119,8 +122,9 @@ public final class Cleaner {
     if (now.isBefore(pausedUntil)) {
       return null;
     }
-    DiskSpace.Usage usage = disk.usage();
-    boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || usage.isNearlyFull();
+    Room spread = extents.spreadRoom();
+    Room room = spread == null ? disk.room() : spread;
+    boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {
       if (FeatureLevel.in(view) < FeatureLevel.EXTENDED_STORAGE) {
@@ -131,7 +135,7 @@ public final class Cleaner {
     long budgetBytes =
         isShortOfSpace
             ? MIN_BUDGET_BYTES
-            : Math.clamp(usage.aboveSoftLimit() / 4, MIN_BUDGET_BYTES, MAX_BUDGET_BYTES);
+            : Math.clamp(room.aboveSoftLimit() / 4, MIN_BUDGET_BYTES, MAX_BUDGET_BYTES);
     return job == null
         ? null
         : new Running(job, new VolumePass(policy, store, copier, job, budgetBytes));

@@ -12,7 +12,7 @@ interface Destination {
   /** The node's name, for messages. */
   String name();
 
-  /** Whether its copy counts towards the majority. A learner's copy does not. */
+  /** Whether its copy counts towards the majority in a cluster without a layout. */
   boolean isVoter();
 
   void begin(ExtentHeader header);

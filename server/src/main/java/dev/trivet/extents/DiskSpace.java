@@ -1,6 +1,7 @@
 package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.placement.Room;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +84,10 @@ public final class DiskSpace {
       return aboveHardLimit() - WRITE_BACK_MARGIN_BYTES;
     }
 
+    public Room room() {
+      return new Room(totalBytes, aboveSoftLimit(), aboveHardLimit());
+    }
+
     /** Whether the soft limit is close enough that deleted extents should be freed early. */
     boolean isLow() {
       return aboveSoftLimit() < Math.max(LOW_BYTES, totalBytes / 10);
@@ -90,7 +95,7 @@ public final class DiskSpace {
 
     /** Whether writers have stopped at the soft limit, or are about to. */
     public boolean isNearlyFull() {
-      return aboveSoftLimit() < KEY_MARGIN_BYTES;
+      return room().isNearlyFull();
     }
   }
 
@@ -120,6 +125,11 @@ public final class DiskSpace {
   /** Measures the disk, unless it had ample space a moment ago. */
   public Usage usage() {
     return measurement().usage();
+  }
+
+  /** The same measurement, relative to the limits. */
+  public Room room() {
+    return usage().room();
   }
 
   private Measurement measurement() {

@@ -2,28 +2,33 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.PeerNetwork;
 import dev.trivet.state.entry.ExtentId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /** Copies an extent to this node's disk from another node, or assembles it from damaged copies. */
-final class ExtentCopier {
+public final class ExtentCopier {
   private final LocalExtents local;
-  private final PeerNetwork network;
+  private final Placement placement;
+  private final IntConsumer pace;
   private final PeerReads reads;
   private final Consumer<ExtentId> onLost;
 
   /**
    * @param onLost gets each extent for which all nodes responded and could not supply all bytes
+   * @param pace gets the size of each frame that is copied, and may block
    */
-  ExtentCopier(LocalExtents local, PeerNetwork network, Consumer<ExtentId> onLost) {
+  public ExtentCopier(
+      LocalExtents local, Placement placement, Consumer<ExtentId> onLost, IntConsumer pace) {
     this.onLost = onLost;
     this.local = local;
-    this.network = network;
-    this.reads = new PeerReads(network, QuorumExtents.STALL);
+    this.placement = placement;
+    this.pace = pace;
+    this.reads = new PeerReads(placement.network(), QuorumExtents.STALL);
   }
 
   /**
@@ -47,15 +52,14 @@ final class ExtentCopier {
    *     {@code NO_SPACE}, {@code STOPPING}; {@code DATA_CORRUPT} if a retry would not supply them
    *     either
    */
-  void copy(ExtentId id, long size, long logTime) {
+  public void copy(ExtentId id, long size, long logTime) {
     // A copy that cannot be finished would only occupy free space for a while.
     local.space().requireRoom(size);
     List<Source> sources = new ArrayList<>();
-    List<Member> others = network.others();
-    for (int i = 0; i < others.size(); i++) {
-      Member holder = others.get((int) ((id.low() >>> 1) % others.size() + i) % others.size());
+    for (Member holder : placement.sources(id)) {
       sources.add(
-          new Source(holder.name(), (offset, sink) -> reads.read(holder, id, offset, 0, sink)));
+          new Source(
+              holder.name(), (offset, sink) -> reads.read(holder, id, offset, 0, paced(sink))));
     }
     for (Source source : sources) {
       try (ExtentWriter writer = local.receive(id, logTime)) {
@@ -65,10 +69,19 @@ final class ExtentCopier {
         requireOther(e);
       }
     }
-    sources.add(new Source(network.self().name(), (offset, sink) -> readHere(id, offset, sink)));
+    sources.add(
+        new Source(
+            placement.network().self().name(), (offset, sink) -> readHere(id, offset, sink)));
     try (ExtentWriter writer = local.receive(id, logTime)) {
       complete(writer, size, gather(id, sources, writer));
     }
+  }
+
+  private ExtentStorage.Sink paced(ExtentStorage.Sink sink) {
+    return bytes -> {
+      sink.accept(bytes);
+      pace.accept(bytes.size());
+    };
   }
 
   /** The recorded size may cover only a prefix of the extent, so the copy may be longer. */

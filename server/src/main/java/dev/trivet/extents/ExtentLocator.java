@@ -1,13 +1,12 @@
 package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.placement.PeerStats;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
-import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,11 +15,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** Finds out whether any node stores an extent, and its size. Thread-safe. */
 final class ExtentLocator {
-  private static final long STAT_SECONDS = 3;
 
   private final LocalExtents local;
   private final PeerNetwork network;
@@ -50,18 +47,12 @@ final class ExtentLocator {
 
   /** Asks all at once, and does not wait for the slow ones once every extent is found. */
   private Map<ExtentId, Long> askOthers(List<ExtentId> ids) {
-    ExtentStatRequest request =
-        ExtentStatRequest.newBuilder()
-            .setWithSizes(true)
-            .addAllIds(ids.stream().map(ExtentId::toByteString).toList())
-            .build();
+    ExtentStatRequest request = PeerStats.about(ids).setWithSizes(true).build();
     List<Member> others = network.others();
     BlockingQueue<Optional<ExtentStatResponse>> responses =
         new ArrayBlockingQueue<>(others.size() + 1);
     for (Member other : others) {
-      ExtentsGrpc.newStub(network.channel(other))
-          .withDeadlineAfter(STAT_SECONDS, TimeUnit.SECONDS)
-          .stat(request, new Collector(responses));
+      var _ = PeerStats.call(network, other, request).thenAccept(responses::add);
     }
     Map<ExtentId, Long> sizes = new HashMap<>();
     boolean haveAllResponded = true;
@@ -94,31 +85,6 @@ final class ExtentLocator {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
-    }
-  }
-
-  /** Adds one element when its call ends: the response, or nothing after a failure. */
-  private static final class Collector implements StreamObserver<ExtentStatResponse> {
-    private final BlockingQueue<Optional<ExtentStatResponse>> responses;
-    private Optional<ExtentStatResponse> response = Optional.empty();
-
-    Collector(BlockingQueue<Optional<ExtentStatResponse>> responses) {
-      this.responses = responses;
-    }
-
-    @Override
-    public void onNext(ExtentStatResponse value) {
-      response = Optional.of(value);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      responses.add(response);
-    }
-
-    @Override
-    public void onCompleted() {
-      responses.add(response);
     }
   }
 }

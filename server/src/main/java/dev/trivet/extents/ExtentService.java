@@ -3,6 +3,7 @@ package dev.trivet.extents;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentDiscardResponse;
@@ -86,6 +87,9 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
       for (ByteString bytes : request.getIdsList()) {
         ExtentId id = ExtentId.of(bytes);
         found.addPresent(local.isHere(id));
+        if (request.getWithHolds()) {
+          found.addHeld(local.isHeld(id));
+        }
         if (request.getWithSizes()) {
           found.addSizeBytes(local.size(id));
         }
@@ -94,6 +98,13 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
       answer.onError(
           PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));
       return;
+    }
+    if (request.getWithRoom()) {
+      Room room = local.space().room();
+      found
+          .setDiskTotalBytes(room.totalBytes())
+          .setAboveSoftLimitBytes(room.aboveSoftLimit())
+          .setAboveHardLimitBytes(room.aboveHardLimit());
     }
     answer.onNext(found.build());
     answer.onCompleted();

@@ -1,12 +1,15 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Extents as the API sees them. Methods block: call them on virtual threads.
@@ -21,6 +24,32 @@ public interface ExtentStorage {
    * permit, which is held until the upload is closed.
    */
   Upload begin();
+
+  /** Like {@link #begin}, on members that have room for this many bytes. */
+  default Upload beginSized(long sizeBytes) {
+    return begin();
+  }
+
+  /**
+   * Delays the end of moves that would expire the extents begun from now on. An open upload does
+   * this itself; a sender that pauses between extents needs it.
+   */
+  default Hold holdEpoch() {
+    return () -> {};
+  }
+
+  /** No upload that this node is receiving, or will receive, has a lower layout epoch. */
+  default long oldestUploadEpoch() {
+    return 0;
+  }
+
+  /**
+   * The cluster's space if a layout spreads the extents; null if every member stores all. Does not
+   * block.
+   */
+  default @Nullable Room spreadRoom() {
+    return null;
+  }
 
   /** Starts an extent whose sender already has all bytes. It does not wait behind slow uploads. */
   Upload beginPrompt();
@@ -47,14 +76,14 @@ public interface ExtentStorage {
   }
 
   /**
-   * Retains this node's copies of extents even after their last reference is dropped, for a caller
-   * that reads many in sequence. Must be called soon after they were looked up in the state.
+   * Retains extents even after their last reference is dropped, for a caller that reads many in
+   * sequence. Must be called soon after they were looked up in the state.
    */
   Hold hold(List<ExtentId> ids);
 
   /**
-   * The number of referenced extents that this node lacks. At least 1 until the node has compared
-   * the state with its disk.
+   * The number of referenced extents that this node should hold and lacks. At least 1 until the
+   * node has compared the state with its disk.
    */
   long missingCount();
 
@@ -63,6 +92,11 @@ public interface ExtentStorage {
    * that no command refers to them or ever will. The sweeper finds the copies that this misses.
    */
   void discard(List<ExtentId> ids);
+
+  /** Selects the extents that this node holds by the current layout; all if there is none. */
+  default Predicate<ExtentId> share() {
+    return _ -> true;
+  }
 
   /** Whether this node's disk holds the extent. Does not block. */
   boolean isHere(ExtentId id);
@@ -79,7 +113,7 @@ public interface ExtentStorage {
   /** The number of copies on this node that failed a check and are not repaired yet. */
   long damagedCount();
 
-  /** An extent that is being written to all nodes concurrently. Used by one thread. */
+  /** An extent that is being written to its holders concurrently. Used by one thread. */
   interface Upload extends AutoCloseable {
     /** Sends bytes, and blocks while a majority is slower than the caller. */
     void write(ByteBuffer bytes);
@@ -89,7 +123,7 @@ public interface ExtentStorage {
       bytes.asReadOnlyByteBufferList().forEach(this::write);
     }
 
-    /** Completes the extent. When this returns, it is fsynced on a majority of the voters. */
+    /** Completes the extent. When this returns, it is fsynced on a majority of its holders. */
     Extent finish();
 
     /**
@@ -97,6 +131,14 @@ public interface ExtentStorage {
      * between {@link #finish} and {@link #close}.
      */
     Upload next();
+
+    /**
+     * The size at which a sender that can continue in another extent should, because the holders
+     * may fill up.
+     */
+    default long advisedBytes() {
+      return ExtentFormat.MAX_PAYLOAD_BYTES;
+    }
 
     /** The log time when the upload began, for the command that will reference the extent. */
     long beganMillis();

@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -64,8 +63,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private final Set<ExtentId> arriving = ConcurrentHashMap.newKeySet();
   private final Set<ExtentId> setAside = ConcurrentHashMap.newKeySet();
 
-  /** The number of readers that hold each extent. Guarded by {@link #renaming}. */
-  private final Map<ExtentId, Integer> holds = new HashMap<>();
+  /** The number of readers that hold each extent. Changed under {@link #renaming}. */
+  private final Map<ExtentId, Integer> holds = new ConcurrentHashMap<>();
 
   /** Held while a file is renamed or removed and its in-memory state is updated. */
   private final ReentrantLock renaming = new ReentrantLock();
@@ -311,7 +310,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   }
 
   /** Whether the extent's file is being written now. */
-  boolean isArriving(ExtentId id) {
+  public boolean isArriving(ExtentId id) {
     return arriving.contains(id);
   }
 
@@ -322,16 +321,15 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     return () -> count(held, -1);
   }
 
+  boolean isHeld(ExtentId id) {
+    return holds.containsKey(id);
+  }
+
   private void count(List<ExtentId> ids, int change) {
     renaming.lock();
     try {
       for (ExtentId id : ids) {
-        int now = holds.getOrDefault(id, 0) + change;
-        if (now == 0) {
-          holds.remove(id);
-        } else {
-          holds.put(id, now);
-        }
+        holds.merge(id, change, (old, added) -> old + added == 0 ? null : old + added);
       }
     } finally {
       renaming.unlock();
@@ -339,14 +337,14 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   }
 
   /**
-   * Unlinks an unreferenced extent.
+   * Unlinks an extent that this node need not keep.
    *
    * @return false if a reader still holds it
    */
-  boolean deleteUnlessHeld(ExtentId id) {
+  public boolean deleteUnlessHeld(ExtentId id) {
     renaming.lock();
     try {
-      if (holds.containsKey(id)) {
+      if (isHeld(id)) {
         return false;
       }
       delete(id);
@@ -401,14 +399,14 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    *
    * @param after the exclusive lower bound; null for none
    */
-  List<ExtentId> ids(@Nullable ExtentId after, int limit) {
+  public List<ExtentId> ids(@Nullable ExtentId after, int limit) {
     NavigableSet<ExtentId> all = here.navigableKeySet();
     NavigableSet<ExtentId> rest = after == null ? all : all.tailSet(after, false);
     return rest.stream().limit(limit).toList();
   }
 
   /** The ids of extents that were set aside and have not been replaced. */
-  List<ExtentId> damaged() {
+  public List<ExtentId> damaged() {
     return new ArrayList<>(setAside);
   }
 

@@ -4,12 +4,14 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Store;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches the referenced extents that this node lacks, because it was down or slow when they were
- * written, a copy was damaged, or the disk is new.
+ * written, a copy was damaged, or the disk is new. With a layout, it fetches only those of its own
+ * partitions.
  *
  * <p>The platform thread {@code missing-extents} scans the table of missing extents, is woken when
  * an entry adds to it, and runs the copies on a few virtual threads. An extent that no node
@@ -58,6 +61,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
 
   private final LocalExtents local;
   private final MissingRows rows;
+  private final Placement placement;
   private final ExtentCopier copier;
   private final LongSupplier nanoClock;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
@@ -82,18 +86,27 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
 
   private volatile boolean isClosing;
 
+  /** The partitions that this node held in the last round. Confined to the thread. */
+  private BitSet compared = new BitSet();
+
   /** When a failed extent may be retried, on the monotonic clock. */
   private record Pause(long untilNanos, long lengthNanos) {}
 
   /** The caller owns the arguments, which must outlive this object. */
   public MissingFetcher(LocalExtents local, Store store, PeerNetwork network) {
-    this(local, store, network, System::nanoTime);
+    this(local, new Placement(store, network, local.space()::room));
   }
 
-  MissingFetcher(LocalExtents local, Store store, PeerNetwork network, LongSupplier nanoClock) {
+  /** The same, with the placement that the node's other parts use. */
+  public MissingFetcher(LocalExtents local, Placement placement) {
+    this(local, placement, System::nanoTime);
+  }
+
+  MissingFetcher(LocalExtents local, Placement placement, LongSupplier nanoClock) {
+    this.placement = placement;
     this.local = local;
-    this.rows = new MissingRows(local, store);
-    this.copier = new ExtentCopier(local, network, this::noteLost);
+    this.rows = new MissingRows(local, placement);
+    this.copier = new ExtentCopier(local, placement, this::noteLost, _ -> {});
     this.nanoClock = nanoClock;
   }
 
@@ -117,7 +130,8 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
    * On a node that lags, it may count extents that the others have deleted. Thread-safe.
    */
   public long lostCount() {
-    lost.removeIf(id -> local.isHere(id) || rows.referencedSize(id) == null);
+    lost.removeIf(
+        id -> local.isHere(id) || rows.referencedSize(id) == null || !placement.belongsHere(id));
     return lost.size();
   }
 
@@ -143,7 +157,8 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   @Override
   public void onApplied(Applied applied) {
     for (Change change : applied.changes()) {
-      if (change instanceof Change.ExtentReferenced(var id) && !local.isHere(id)) {
+      if (change instanceof Change.LayoutChanged
+          || (change instanceof Change.ExtentReferenced(var id) && !local.isHere(id))) {
         wake();
         return;
       }
@@ -209,10 +224,13 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private void round() throws InterruptedException {
     // Read first, so that a snapshot installed meanwhile triggers another comparison.
     long now = asked.get();
-    if (looked != now) {
-      rows.reconcile();
-      looked = now;
-    }
+    BitSet held = placement.heldPartitions();
+    // A partition that has just moved here may lack extents that no member could supply.
+    held.stream()
+        .filter(partition -> looked != now || !compared.get(partition))
+        .forEach(rows::reconcile);
+    compared = held;
+    looked = now;
     rows.noteDamaged();
     long nanos = nanoClock.getAsLong();
     pauses.values().removeIf(pause -> nanos - pause.untilNanos > PAUSE_MEMORY_NANOS);
@@ -232,7 +250,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   }
 
   private void consider(ExtentId id) throws InterruptedException {
-    if (local.isHere(id)) {
+    if (local.isHere(id) || !placement.belongsHere(id)) {
       forget(id);
       return;
     }

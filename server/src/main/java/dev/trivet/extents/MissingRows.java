@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
@@ -10,11 +11,13 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node-local table of referenced extents that this node lacks.
+ * The node-local table of referenced extents that this node lacks, in the partitions that it holds
+ * or is receiving.
  *
  * <p>The apply thread also writes it: it adds a row when an absent extent is first referenced, and
  * removes the row with the last reference. Stale rows from races are harmless, because readers
@@ -27,10 +30,12 @@ final class MissingRows {
 
   private final LocalExtents local;
   private final Store store;
+  private final Placement placement;
 
-  MissingRows(LocalExtents local, Store store) {
+  MissingRows(LocalExtents local, Placement placement) {
     this.local = local;
-    this.store = store;
+    this.store = placement.store();
+    this.placement = placement;
   }
 
   /**
@@ -50,12 +55,16 @@ final class MissingRows {
     return ids;
   }
 
+  /** Counts only the partitions that this node holds. */
   long count() {
+    BitSet held = placement.heldPartitions();
     long count = 0;
     try (ReadView view = store.view();
         Cursor cursor = view.scan(Table.MISSING, new byte[0], null)) {
       while (cursor.next()) {
-        count++;
+        if (held.get(Byte.toUnsignedInt(cursor.key()[0]))) {
+          count++;
+        }
       }
     }
     return count;
@@ -83,13 +92,13 @@ final class MissingRows {
     }
   }
 
-  /** Adds a row for each referenced extent that is not on this disk. */
-  void reconcile() {
+  /** Adds a row for each referenced extent of a partition that is not on this disk. */
+  void reconcile(int partition) {
     ExtentId after = null;
     List<ExtentId> step;
     do {
       try (ReadView view = store.view()) {
-        step = ObjectQueries.referencedExtents(view, after, STEP);
+        step = ObjectQueries.referencedInPartition(view, partition, after, STEP);
       }
       for (ExtentId id : step) {
         if (!local.isHere(id)) {
@@ -113,7 +122,7 @@ final class MissingRows {
       }
       if (record.getReferences() == 0) {
         var _ = local.deleteUnlessHeld(id);
-      } else {
+      } else if (placement.belongsHere(id)) {
         put(id);
       }
     }

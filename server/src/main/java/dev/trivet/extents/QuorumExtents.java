@@ -6,6 +6,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Placement;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.blobs.Upload;
@@ -18,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,12 +28,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicated extents. Writes go to every node concurrently and are acknowledged by a majority.
+ * Replicated extents. Writes go to all holders concurrently and are acknowledged by a majority.
  * Reads use this node's disk or another's.
  *
  * <p>Limits: the number of concurrent uploads is fixed, and each buffers at most 4 MiB of frames. A
@@ -63,6 +68,7 @@ public final class QuorumExtents implements ExtentStorage {
   private final LocalExtents local;
   private final MissingRows missing;
   private final PeerNetwork network;
+  private final Placement placement;
   private final PeerReads peerReads;
   private final BooleanSupplier isReconciled;
   private final InstantSource clock;
@@ -86,20 +92,30 @@ public final class QuorumExtents implements ExtentStorage {
       BooleanSupplier isReconciled,
       InstantSource clock,
       RandomGenerator random) {
-    this(local, store, network, isReconciled, clock, random, STALL);
+    this(local, new Placement(store, network, local.space()::room), isReconciled, clock, random);
+  }
+
+  /** The same, with the placement that the node's other parts use. */
+  public QuorumExtents(
+      LocalExtents local,
+      Placement placement,
+      BooleanSupplier isReconciled,
+      InstantSource clock,
+      RandomGenerator random) {
+    this(local, placement, isReconciled, clock, random, STALL);
   }
 
   QuorumExtents(
       LocalExtents local,
-      Store store,
-      PeerNetwork network,
+      Placement placement,
       BooleanSupplier isReconciled,
       InstantSource clock,
       RandomGenerator random,
       Duration stall) {
+    this.placement = placement;
     this.local = local;
-    this.missing = new MissingRows(local, store);
-    this.network = network;
+    this.missing = new MissingRows(local, placement);
+    this.network = placement.network();
     this.peerReads = new PeerReads(network, stall);
     this.isReconciled = isReconciled;
     this.stall = stall;
@@ -113,31 +129,41 @@ public final class QuorumExtents implements ExtentStorage {
   }
 
   @Override
+  public Upload beginSized(long sizeBytes) {
+    return begin(takeTurn(streamed), false, sizeBytes);
+  }
+
+  @Override
   public Upload beginPrompt() {
     return begin(takeTurn(prompt));
   }
 
   @Override
   public Upload beginInReserve() {
-    return begin(takeTurn(prompt), true);
+    return begin(takeTurn(prompt), true, 0);
   }
 
   Upload begin(UploadPermit uploadPermit) {
-    return begin(uploadPermit, false);
+    return begin(uploadPermit, false, 0);
   }
 
   /** Starts an upload, or releases the permit if that fails. */
-  private Upload begin(UploadPermit uploadPermit, boolean mayUseReserve) {
+  private Upload begin(UploadPermit uploadPermit, boolean mayUseReserve, long sizeBytes) {
     boolean isBegun = false;
     try {
+      Placement.Target target = placement.choose(sizeBytes, random);
       List<Destination> destinations = new ArrayList<>();
-      destinations.add(new LocalDestination(local, network.self().name(), network.isSelfVoter()));
+      if (target.includes(network.self())) {
+        destinations.add(new LocalDestination(local, network.self().name(), network.isSelfVoter()));
+      }
       for (Member other : network.others()) {
-        destinations.add(new PeerDestination(network, other, stall, MAX_UPLOAD));
+        if (target.includes(other)) {
+          destinations.add(new PeerDestination(network, other, stall, MAX_UPLOAD));
+        }
       }
       ExtentHeader header =
           ExtentHeader.newBuilder()
-              .setId(new ExtentId(random.nextLong(), random.nextLong()).toByteString())
+              .setId(target.id().toByteString())
               .setBeganMillis(Math.max(missing.logTime(), clock.millis()))
               .setMayUseReserve(mayUseReserve)
               .build();
@@ -145,9 +171,15 @@ public final class QuorumExtents implements ExtentStorage {
           new UploadDeadline(MAX_UPLOAD, stall.multipliedBy(IDLE_STALLS), uploadPermit::isWanted);
       QuorumWrite quorumWrite =
           QuorumWrite.start(
-              destinations, header, deadline::leftNanos, stragglers, uploadPermit::end);
+              destinations,
+              target.partition(),
+              header,
+              deadline::leftNanos,
+              stragglers,
+              uploadPermit::end);
       isBegun = true;
-      return new QuorumUpload(header, quorumWrite, uploadPermit, deadline, this);
+      return new QuorumUpload(
+          header, target.roomBytes(), quorumWrite, uploadPermit, deadline, this);
     } finally {
       if (!isBegun) {
         uploadPermit.end();
@@ -213,6 +245,21 @@ public final class QuorumExtents implements ExtentStorage {
   }
 
   @Override
+  public Hold holdEpoch() {
+    return placement.pin()::close;
+  }
+
+  @Override
+  public long oldestUploadEpoch() {
+    return placement.oldestUploadEpoch();
+  }
+
+  @Override
+  public @Nullable Room spreadRoom() {
+    return placement.clusterRoom();
+  }
+
+  @Override
   public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
     return new ExtentLocator(local, network).sizes(ids);
   }
@@ -252,6 +299,12 @@ public final class QuorumExtents implements ExtentStorage {
   }
 
   @Override
+  public Predicate<ExtentId> share() {
+    BitSet held = placement.heldPartitions();
+    return id -> held.get(id.partition());
+  }
+
+  @Override
   public boolean isHere(ExtentId id) {
     return local.isHere(id);
   }
@@ -287,11 +340,8 @@ public final class QuorumExtents implements ExtentStorage {
     }
   }
 
-  /** Starts at a different node for each extent, to spread the load. */
   private boolean readElsewhere(ExtentId id, Delivery delivery, long end, List<Failure> failures) {
-    List<Member> others = network.others();
-    for (int i = 0; i < others.size(); i++) {
-      Member holder = others.get((int) ((id.low() >>> 1) % others.size() + i) % others.size());
+    for (Member holder : placement.sources(id)) {
       try {
         peerReads.read(holder, id, delivery.next, end - delivery.next, delivery);
         return true;
@@ -325,7 +375,7 @@ public final class QuorumExtents implements ExtentStorage {
     failures.add(new Failure(holder.name() + ": " + failure.getMessage(), lacksCopy));
   }
 
-  private static UploadPermit takeTurn(Semaphore permits) {
+  private UploadPermit takeTurn(Semaphore permits) {
     boolean isTaken;
     try {
       isTaken = permits.tryAcquire(UPLOAD_TURN_SECONDS, TimeUnit.SECONDS);
@@ -336,7 +386,7 @@ public final class QuorumExtents implements ExtentStorage {
     if (!isTaken) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception();
     }
-    return new UploadPermit(permits);
+    return new UploadPermit(permits, placement.pin());
   }
 
   /**

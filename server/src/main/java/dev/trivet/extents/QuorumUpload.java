@@ -10,12 +10,15 @@ import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 
-/** An upload of one extent to all nodes. Splits the caller's bytes into frames. */
+/** An upload of one extent to its holders. Splits the caller's bytes into frames. */
 final class QuorumUpload implements ExtentStorage.Upload {
   /** Smaller writes are collected: a frame of their own would cost more than the copy. */
   private static final int MIN_UNCOPIED_BYTES = 64 << 10;
 
+  private static final long MIN_ADVISED_BYTES = 16 << 20;
+
   private final ExtentHeader header;
+  private final long roomBytes;
   private final QuorumWrite quorumWrite;
   private final UploadPermit uploadPermit;
   private final UploadDeadline deadline;
@@ -27,16 +30,19 @@ final class QuorumUpload implements ExtentStorage.Upload {
   private boolean isEnded;
 
   /**
+   * @param roomBytes what the fullest destination has left
    * @param extents starts the next extent
    */
   QuorumUpload(
       ExtentHeader header,
+      long roomBytes,
       QuorumWrite quorumWrite,
       UploadPermit uploadPermit,
       UploadDeadline deadline,
       QuorumExtents extents) {
     this.deadline = deadline;
     this.header = header;
+    this.roomBytes = roomBytes;
     this.quorumWrite = quorumWrite;
     this.uploadPermit = uploadPermit;
     this.extents = extents;
@@ -117,6 +123,11 @@ final class QuorumUpload implements ExtentStorage.Upload {
   @Override
   public ExtentStorage.Upload next() {
     return extents.begin(uploadPermit.passOn());
+  }
+
+  @Override
+  public long advisedBytes() {
+    return Math.clamp(roomBytes / 4, MIN_ADVISED_BYTES, ExtentFormat.MAX_PAYLOAD_BYTES);
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
+import dev.trivet.state.layout.Partition;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -13,11 +14,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one upload to all destinations, and succeeds once a majority of the voters has it. A
- * learner that is down or full therefore blocks nothing.
+ * learner that is down or full therefore blocks nothing. With a layout, the partition's holders
+ * count instead of the voters, and during a move its next holders must have a majority too.
  *
  * <p>Every open stream gets every frame. The caller waits while a stream has no room. It lets a
  * slow minority keep the majority idle for half a second plus a third of the upload's time so far,
@@ -50,6 +53,7 @@ final class QuorumWrite {
 
   private final List<ReplicaStream> all;
   private final int majority;
+  private final @Nullable Partition partition;
   private final Semaphore stragglers;
   private final long beganNanos = System.nanoTime();
   private final LongSupplier leftNanos;
@@ -61,6 +65,7 @@ final class QuorumWrite {
   /**
    * Starts the streams.
    *
+   * @param partition null without a layout
    * @param leftNanos the upload's remaining time; it is abandoned below 0
    * @param stragglers one permit for each stream that continues after the upload has finished
    * @param onForgotten called once, by the last stream's thread, if all have ended before {@link
@@ -68,20 +73,24 @@ final class QuorumWrite {
    */
   static QuorumWrite start(
       List<? extends Destination> destinations,
+      @Nullable Partition partition,
       ExtentHeader header,
       LongSupplier leftNanos,
       Semaphore stragglers,
       Runnable onForgotten) {
-    QuorumWrite quorumWrite = new QuorumWrite(destinations, leftNanos, stragglers, onForgotten);
+    QuorumWrite quorumWrite =
+        new QuorumWrite(destinations, partition, leftNanos, stragglers, onForgotten);
     quorumWrite.all.forEach(replicaStream -> replicaStream.start(header));
     return quorumWrite;
   }
 
   private QuorumWrite(
       List<? extends Destination> destinations,
+      @Nullable Partition partition,
       LongSupplier leftNanos,
       Semaphore stragglers,
       Runnable onForgotten) {
+    this.partition = partition;
     this.onForgotten = onForgotten;
     this.leftNanos = leftNanos;
     this.stragglers = stragglers;
@@ -116,8 +125,7 @@ final class QuorumWrite {
     try {
       end = last;
       work.signalAll();
-      while (voters(replicaStream -> replicaStream.state == ReplicaStream.State.STORED)
-          < majority) {
+      while (!isQuorum(replicaStream -> replicaStream.state == ReplicaStream.State.STORED)) {
         requireMajority();
         await(progress, LOOK_NANOS);
         dropStalled();
@@ -231,7 +239,7 @@ final class QuorumWrite {
           == count(replicaStream -> replicaStream.state == ReplicaStream.State.OPEN)) {
         return;
       }
-      if (voters(QuorumWrite::isIdle) < majority) {
+      if (!isQuorum(QuorumWrite::isIdle)) {
         await(progress, LOOK_NANOS);
         dropStalled();
         continue;
@@ -288,30 +296,60 @@ final class QuorumWrite {
   }
 
   private void requireMajority() {
-    if (voters(replicaStream -> replicaStream.state != ReplicaStream.State.DROPPED) >= majority) {
+    if (isQuorum(replicaStream -> replicaStream.state != ReplicaStream.State.DROPPED)) {
       return;
     }
     if (leftNanos.getAsLong() < 0) {
       // No node is at fault, and a retry would take just as long.
       throw ErrorCode.UPLOAD_EXPIRED.exception();
     }
-    String failures =
+    Stream<String> failed =
         all.stream()
             .filter(replicaStream -> replicaStream.failure != null)
-            .map(replicaStream -> replicaStream.destination.name() + ": " + reason(replicaStream))
+            .map(replicaStream -> replicaStream.destination.name() + ": " + reason(replicaStream));
+    String failures =
+        Stream.concat(
+                failed, holdersExcept(_ -> true).stream().map(name -> name + ": not a member"))
             .collect(Collectors.joining("; "));
     TrivetException failure =
         ErrorCode.NO_QUORUM_FOR_DATA.exception(
-            "the bytes need "
-                + majority
-                + " of "
-                + voters(_ -> true)
-                + " voters, and these nodes fail: "
-                + failures);
+            "the bytes need " + describeQuorum() + ", and these nodes fail: " + failures);
     // NO_SPACE only if the other nodes' return would not help, because clients do not retry it.
-    throw voters(replicaStream -> !isFull(replicaStream)) < majority
-        ? ErrorCode.NO_SPACE.exception(ErrorCode.NO_SPACE.text(), failure)
-        : failure;
+    boolean hasRoom =
+        partition == null
+            ? isQuorum(replicaStream -> !isFull(replicaStream))
+            : partition.isQuorum(holdersExcept(QuorumWrite::isFull));
+    throw !hasRoom ? ErrorCode.NO_SPACE.exception(ErrorCode.NO_SPACE.text(), failure) : failure;
+  }
+
+  private boolean isQuorum(Predicate<ReplicaStream> isMeant) {
+    return partition == null ? voters(isMeant) >= majority : partition.isQuorum(names(isMeant));
+  }
+
+  private String describeQuorum() {
+    if (partition == null) {
+      return majority + " of " + voters(_ -> true) + " voters";
+    }
+    return "2 of "
+        + partition.holders()
+        + (partition.isMoving() ? " and 2 of " + partition.nextHolders() : "");
+  }
+
+  /**
+   * Includes the holders that have no stream because they are not members. Empty without a layout.
+   */
+  private List<String> holdersExcept(Predicate<ReplicaStream> isExcluded) {
+    List<String> excluded = names(isExcluded);
+    return partition == null
+        ? List.of()
+        : partition.destinations().stream().filter(name -> !excluded.contains(name)).toList();
+  }
+
+  private List<String> names(Predicate<ReplicaStream> isMeant) {
+    return all.stream()
+        .filter(isMeant)
+        .map(replicaStream -> replicaStream.destination.name())
+        .toList();
   }
 
   private static boolean isFull(ReplicaStream replicaStream) {

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.backup.BackupRuns;
@@ -18,13 +19,17 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +56,9 @@ import org.slf4j.LoggerFactory;
  * barrier that starts after the file was seen, and checks again. As a precaution, the file must
  * also be more than an hour old by this machine's clock.
  *
+ * <p>With a layout, a reader may be on a node without a copy. So the other members are asked what
+ * their readers hold before anything is unlinked.
+ *
  * <p>Owns the platform thread {@code extent-sweeper}.
  */
 public final class Sweeper implements AutoCloseable {
@@ -74,6 +82,7 @@ public final class Sweeper implements AutoCloseable {
   private final Store store;
   private final CommandLog log;
   private final InstantSource clock;
+  private final Function<List<ExtentId>, Set<ExtentId>> heldElsewhere;
   private final AtomicLong unlinked = new AtomicLong();
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -95,6 +104,21 @@ public final class Sweeper implements AutoCloseable {
 
   /** The caller owns the arguments, which must outlive this object. */
   public Sweeper(LocalExtents local, Store store, CommandLog log, InstantSource clock) {
+    this(local, store, log, clock, _ -> Set.of());
+  }
+
+  /** The same for a node whose cluster may have a layout. */
+  public Sweeper(LocalExtents local, Placement placement, CommandLog log, InstantSource clock) {
+    this(local, placement.store(), log, clock, placement::heldElsewhere);
+  }
+
+  private Sweeper(
+      LocalExtents local,
+      Store store,
+      CommandLog log,
+      InstantSource clock,
+      Function<List<ExtentId>, Set<ExtentId>> heldElsewhere) {
+    this.heldElsewhere = heldElsewhere;
     this.local = local;
     this.store = store;
     this.log = log;
@@ -207,12 +231,11 @@ public final class Sweeper implements AutoCloseable {
         long held = local.space().usage().isLow() ? before : BackupRuns.heldSinceMillis(view);
         page = ObjectQueries.garbage(view, last, Math.min(before, held), PAGE);
       }
-      for (Garbage garbage : page) {
-        if (local.isHere(garbage.id()) && isWanted.test(garbage.id())) {
-          var _ = unlink(garbage.id());
-        }
-        last = garbage;
+      for (ExtentId id :
+          notHeldElsewhere(page.stream().map(Garbage::id).filter(local::isHere).filter(isWanted))) {
+        var _ = unlink(id);
       }
+      last = page.isEmpty() ? last : page.getLast();
     } while (page.size() == PAGE);
   }
 
@@ -225,14 +248,20 @@ public final class Sweeper implements AutoCloseable {
     try (ReadView view = store.view()) {
       orphans.removeIf(orphan -> ObjectQueries.extent(view, orphan.id()) != null);
     }
-    for (Orphan orphan : orphans) {
-      if (unlink(orphan.id())) {
+    for (ExtentId id : notHeldElsewhere(orphans.stream().map(Orphan::id))) {
+      if (unlink(id)) {
         LOG.info(
             getMarker("Sweeper.nothing-refers-to-extent-unlinked"),
             "nothing refers to extent {}: unlinked",
-            orphan.id());
+            id);
       }
     }
+  }
+
+  private List<ExtentId> notHeldElsewhere(Stream<ExtentId> ids) {
+    return ids.gather(Gatherers.windowFixed(PAGE))
+        .flatMap(page -> page.stream().filter(Predicate.not(heldElsewhere.apply(page)::contains)))
+        .toList();
   }
 
   private List<Orphan> orphans() {

@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import dev.trivet.extents.placement.Placement;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -9,10 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class UploadPermit {
   private final Semaphore permits;
+  private final Placement.Pin epoch;
   private final AtomicBoolean isTaken = new AtomicBoolean(true);
 
   /** For a permit that was acquired. */
-  UploadPermit(Semaphore permits) {
+  UploadPermit(Semaphore permits, Placement.Pin epoch) {
+    this.epoch = epoch;
     this.permits = permits;
   }
 
@@ -21,7 +24,7 @@ final class UploadPermit {
     if (!isTaken.getAndSet(false)) {
       throw new IllegalStateException("the turn has ended, or was passed on before");
     }
-    return new UploadPermit(permits);
+    return new UploadPermit(permits, epoch);
   }
 
   /** Whether another upload waits for a permit. */
@@ -31,6 +34,7 @@ final class UploadPermit {
 
   void end() {
     if (isTaken.getAndSet(false)) {
+      epoch.close();
       permits.release();
     }
   }

@@ -12,8 +12,12 @@
  * Scrubber} verifies checksums, and {@code Sweeper} unlinks unreferenced files. Each has its own
  * thread.
  *
- * <p>Guarantees: a completed extent and its directory entry are fsynced on a majority of the
- * voters. Every byte is checksummed before it is served. A file that a command may still reference
+ * <p>With a layout, {@code placement} says which three members hold an extent, and {@code moves}
+ * copies and unlinks partitions. Without one, all members store everything and the voters are the
+ * holders.
+ *
+ * <p>Guarantees: a completed extent and its directory entry are fsynced on a majority of its
+ * holders. Every byte is checksummed before it is served. A file that a command may still reference
  * is not unlinked. An extent is <em>staged</em> while it is complete on disk but not yet in the
  * state.
  *

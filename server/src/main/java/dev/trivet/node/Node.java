@@ -20,6 +20,8 @@ import dev.trivet.extents.MissingFetcher;
 import dev.trivet.extents.QuorumExtents;
 import dev.trivet.extents.Scrubber;
 import dev.trivet.extents.Sweeper;
+import dev.trivet.extents.moves.PartitionMoves;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.frames.Frames;
 import dev.trivet.journal.SegmentFiles;
 import dev.trivet.lessor.Lessor;
@@ -149,7 +151,7 @@ public final class Node implements AutoCloseable {
     DiskSpace disk = DiskSpace.of(folder, options.space().reserveBytes());
     LocalExtents localExtents =
         closer.add(LocalExtents.open(folder.resolve(DataParts.EXTENTS), disk));
-    StateMachine state = new StateMachine(store, localExtents);
+    StateMachine state = new StateMachine(store, localExtents.ofMember(identity.self().name()));
     PeerChannels channels =
         closer.add(
             new PeerChannels(
@@ -157,7 +159,8 @@ public final class Node implements AutoCloseable {
     StoreEvents events = new StoreEvents(store);
     WatchHub hub = closer.add(new WatchHub(events));
     Lessor lessor = closer.add(new Lessor(store, channels));
-    MissingFetcher fetcher = closer.add(new MissingFetcher(localExtents, store, channels));
+    Placement placement = new Placement(store, channels, disk::room);
+    MissingFetcher fetcher = closer.add(new MissingFetcher(localExtents, placement));
     PendingJoins pendingJoins = new PendingJoins();
     Replica replica =
         closer.add(
@@ -181,8 +184,7 @@ public final class Node implements AutoCloseable {
     QuorumExtents extents =
         new QuorumExtents(
             localExtents,
-            store,
-            channels,
+            placement,
             fetcher::isReconciled,
             InstantSource.system(),
             new SecureRandom());
@@ -257,7 +259,8 @@ public final class Node implements AutoCloseable {
                 options.space(),
                 disk))
         .start();
-    Sweeper sweeper = closer.add(new Sweeper(localExtents, store, replica, InstantSource.system()));
+    Sweeper sweeper =
+        closer.add(new Sweeper(localExtents, placement, replica, InstantSource.system()));
     closer
         .add(new Joining(options.trust(), identity.self(), options.initial(), replica::members))
         .start();
@@ -266,6 +269,8 @@ public final class Node implements AutoCloseable {
     fetcher.start();
     sweeper.start();
     scrubber.start();
+    PartitionMoves moves = new PartitionMoves(localExtents, placement, replica, System::nanoTime);
+    closer.add(new MoveDuties(placement, moves)).start();
     CleanerDuty cleaner = closer.add(new CleanerDuty(store, replica, extents, disk));
     cleaner.start();
     ClientApi api =
@@ -298,6 +303,7 @@ public final class Node implements AutoCloseable {
     api.monitoring().add(new NodeMetrics(replica, fetcher, scrub, options.tls()));
     api.monitoring().add(scrubber::addMetrics);
     api.monitoring().add(cleaner::addMetrics);
+    api.monitoring().add(moves::addMetrics);
     api.monitoring().add(journals::addMetrics);
     api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
     api.monitoring().limitNames(options.metricNameLimit());
@@ -315,7 +321,9 @@ public final class Node implements AutoCloseable {
                 options.bind(options.addresses().client()),
                 options.tls().client(),
                 api.console()
-                    .addTo(api.served().with(new ScrubService(scrub, channels)))
+                    .addTo(
+                        api.served()
+                            .with(new ScrubService(scrub, channels, placement::absentHolders)))
                     .to(options.origins())))
         .start();
     S3Options s3 = options.s3();

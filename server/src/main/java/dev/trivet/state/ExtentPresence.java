@@ -1,6 +1,8 @@
 package dev.trivet.state;
 
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
+import dev.trivet.store.Rows;
 
 /**
  * Whether this node holds an extent's bytes. The result only decides whether a row goes into the
@@ -10,4 +12,25 @@ import dev.trivet.state.entry.ExtentId;
 @FunctionalInterface
 public interface ExtentPresence {
   boolean isHere(ExtentId id);
+
+  /** Whether this node must keep the extent. */
+  default boolean belongsHere(Rows rows, ExtentId id) {
+    return true;
+  }
+
+  /** The same disk for a member that keeps only what the layout assigns to its name. */
+  default ExtentPresence ofMember(String name) {
+    ExtentPresence disk = this;
+    return new ExtentPresence() {
+      @Override
+      public boolean isHere(ExtentId id) {
+        return disk.isHere(id);
+      }
+
+      @Override
+      public boolean belongsHere(Rows rows, ExtentId id) {
+        return Layout.isStoredBy(rows, id, name);
+      }
+    };
+  }
 }

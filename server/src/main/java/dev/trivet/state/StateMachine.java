@@ -276,6 +276,7 @@ public final class StateMachine {
   private void noteMissing(EntryContext context, Change change) {
     if (change instanceof Change.ExtentReferenced(var id)
         && !presence.isHere(id)
+        && presence.belongsHere(context.rows(), id)
         && ExtentReferences.mayRetain(context, id)) {
       context.rows().put(Table.MISSING, id.toBytes(), PRESENT);
     }

@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.peer.PeerServer;
@@ -20,6 +21,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One node's extents with its own store, peer port and channels, as a node would wire them. There
@@ -28,11 +30,13 @@ import java.util.concurrent.TimeUnit;
 final class ExtentNode implements AutoCloseable {
   static final String CLUSTER = "00000000000000c1";
 
+  final AtomicLong freeBytes = new AtomicLong(1L << 40);
   final LocalExtents local;
   final Store store;
   final StateMachine state;
   final PeerChannels channels;
   final QuorumExtents extents;
+  final Placement placement;
 
   /** Not started. */
   final MissingFetcher fetcher;
@@ -43,18 +47,17 @@ final class ExtentNode implements AutoCloseable {
   ExtentNode(Path folder, Member self, List<Member> members) throws IOException {
     this.folder = folder;
     store = Store.open(folder.resolve("store"), StoreOptions.DEFAULT);
-    local = LocalExtents.open(folder.resolve("extents"));
-    state = new StateMachine(store, local);
+    local =
+        LocalExtents.open(
+            folder.resolve("extents"),
+            new DiskSpace(() -> new DiskSpace.Usage(1L << 40, freeBytes.get(), 0)));
+    state = new StateMachine(store, local.ofMember(self.name()));
     channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, members);
-    fetcher = new MissingFetcher(local, store, channels);
+    placement = new Placement(store, channels, local.space()::room);
+    fetcher = new MissingFetcher(local, placement);
     extents =
         new QuorumExtents(
-            local,
-            store,
-            channels,
-            fetcher::isReconciled,
-            InstantSource.system(),
-            new SecureRandom());
+            local, placement, fetcher::isReconciled, InstantSource.system(), new SecureRandom());
     int port = Integer.parseInt(self.peerAddress().substring("127.0.0.1:".length()));
     server =
         PeerServer.start(

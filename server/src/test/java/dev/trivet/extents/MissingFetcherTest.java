@@ -142,8 +142,7 @@ final class MissingFetcherTest {
     nodes.running().forEach(node -> node.local.delete(id(extent)));
     ExtentNode node = nodes.node(0);
     AtomicLong nanos = new AtomicLong();
-    try (MissingFetcher fetcher =
-        new MissingFetcher(node.local, node.store, node.channels, nanos::get)) {
+    try (MissingFetcher fetcher = new MissingFetcher(node.local, node.placement, nanos::get)) {
       fetcher.start();
       await().atMost(PATIENCE).until(() -> fetcher.pauseCount() > 0);
 

@@ -492,13 +492,7 @@ final class QuorumExtentsTest {
 
   private static QuorumExtents extents(ExtentNode node, Duration stall) {
     return new QuorumExtents(
-        node.local,
-        node.store,
-        node.channels,
-        () -> true,
-        InstantSource.system(),
-        new SecureRandom(),
-        stall);
+        node.local, node.placement, () -> true, InstantSource.system(), new SecureRandom(), stall);
   }
 
   private static byte[] read(ExtentNode node, ExtentId id, long offset, long length) {

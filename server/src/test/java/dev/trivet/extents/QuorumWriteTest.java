@@ -97,6 +97,7 @@ final class QuorumWriteTest {
   private QuorumWrite start(Destination... disks) {
     return QuorumWrite.start(
         List.of(disks),
+        null,
         ExtentHeader.getDefaultInstance(),
         () -> TimeUnit.HOURS.toNanos(1),
         new Semaphore(1),
@@ -108,6 +109,7 @@ final class QuorumWriteTest {
     AtomicInteger looks = new AtomicInteger();
     return QuorumWrite.start(
         List.of(voter(null)),
+        null,
         ExtentHeader.getDefaultInstance(),
         () -> looks.getAndIncrement() == 0 ? 1 : -1,
         new Semaphore(0),

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.failing.BadInode;
 import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerChannels;
+import dev.trivet.peer.PeerTrust;
 import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.log.Command;
@@ -173,7 +176,10 @@ final class SweeperTest {
     assertThatThrownBy(() -> Bytes.read(local, id, 0, PAYLOAD.length))
         .isInstanceOf(TrivetException.class);
 
-    new MissingRows(local, store).noteDamaged();
+    try (PeerChannels alone =
+        new PeerChannels(PeerTrust.NONE, ExtentNode.CLUSTER, SELF, List.of())) {
+      new MissingRows(local, new Placement(store, alone, local.space()::room)).noteDamaged();
+    }
     sweeper.sweepOrphans();
     assertThat(local.damaged()).containsExactly(id);
 

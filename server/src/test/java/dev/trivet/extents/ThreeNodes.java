@@ -19,16 +19,23 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Three nodes on loopback, each of which can be stopped and started again. */
+/**
+ * Three voters, and optionally learners, on loopback, each of which can be stopped and started
+ * again.
+ */
 final class ThreeNodes implements AutoCloseable {
   private final Path folder;
   private final List<Member> members = new ArrayList<>();
   private final Map<Integer, ExtentNode> running = new HashMap<>();
 
   ThreeNodes(Path folder) throws IOException {
+    this(folder, 0);
+  }
+
+  ThreeNodes(Path folder, int learners) throws IOException {
     this.folder = folder;
-    List<Integer> ports = Ports.free(3);
-    for (int i = 0; i < 3; i++) {
+    List<Integer> ports = Ports.free(3 + learners);
+    for (int i = 0; i < ports.size(); i++) {
       members.add(
           new Member(
               "n" + i,
@@ -36,7 +43,7 @@ final class ThreeNodes implements AutoCloseable {
               "127.0.0.1:1",
               "127.0.0.1:" + ports.get(i),
               "127.0.0.1:1",
-              Member.Role.VOTER));
+              i < 3 ? Member.Role.VOTER : Member.Role.LEARNER));
     }
     startAll();
     applyEverywhere(1, Commands.createBucket());
@@ -93,7 +100,7 @@ final class ThreeNodes implements AutoCloseable {
 
   /** Starts those that are stopped. */
   void startAll() throws IOException {
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < members.size(); i++) {
       if (!running.containsKey(i)) {
         start(i);
       }
@@ -106,7 +113,7 @@ final class ThreeNodes implements AutoCloseable {
     running.values().forEach(ExtentNode::close);
   }
 
-  private void applyEverywhere(long timeMillis, Command command) {
+  void applyEverywhere(long timeMillis, Command command) {
     running.values().forEach(node -> node.apply(timeMillis, List.of(command)));
   }
 }

@@ -226,7 +226,7 @@ public final class Plants {
         List.of(
             Edit.call(
                 "dev.trivet.extents.QuorumExtents",
-                "begin(Ldev/trivet/extents/UploadPermit;Z)Ldev/trivet/extents/ExtentStorage$Upload;",
+                "begin(Ldev/trivet/extents/UploadPermit;ZJ)Ldev/trivet/extents/ExtentStorage$Upload;",
                 "others",
                 code -> code.pop().invokestatic(LIST, "of", MethodTypeDesc.of(LIST), true)),
             Edit.instead(

@@ -73,6 +73,7 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
     return ObserveNodeResponse.newBuilder()
         .setAppliedIndex(applied)
         .setMissingExtents(extents.missingCount())
+        .setOldestUploadEpoch(extents.oldestUploadEpoch())
         .setVersion(version())
         .setMaxFeatureLevel(FeatureLevel.HIGHEST)
         .setIsPeerPortOpen(isPeerPortOpen)

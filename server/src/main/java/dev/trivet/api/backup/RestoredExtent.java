@@ -39,7 +39,7 @@ final class RestoredExtent implements RequestStream.Receiver<RestoredBytes, Rest
         var _ = BackupsService.extentId(message.getSource().getId());
         job = message.getJob();
         source = message.getSource();
-        upload = extents.begin();
+        upload = extents.beginSized(source.getSizeBytes());
       }
       receivedBytes += message.getData().size();
       upload.write(message.getData());

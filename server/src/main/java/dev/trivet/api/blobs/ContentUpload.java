@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: the received bytes are in {@code kept}, or in {@code finished} and {@code open}.
  */
 public final class ContentUpload implements AutoCloseable {
-  private static final long MAX_EXTENT_BYTES = 1L << 30;
 
   private final ExtentStorage extents;
   private final SpaceMonitor space;
@@ -41,6 +40,9 @@ public final class ContentUpload implements AutoCloseable {
   private ExtentStorage.@Nullable Upload open;
 
   private long openBytes;
+
+  /** From the first extent until the close, because a node cannot repeat the upload. */
+  private ExtentStorage.@Nullable Hold epoch;
 
   /** Log time at the start of the first extent; 0 before it. */
   private long beganMillis;
@@ -141,7 +143,7 @@ public final class ContentUpload implements AutoCloseable {
     ByteString rest = bytes;
     while (!rest.isEmpty()) {
       ExtentStorage.Upload upload = withRoom();
-      int size = (int) Math.min(rest.size(), MAX_EXTENT_BYTES - openBytes);
+      int size = (int) Math.min(rest.size(), upload.advisedBytes() - openBytes);
       upload.write(rest.substring(0, size));
       rest = rest.substring(size);
       openBytes += size;
@@ -151,8 +153,11 @@ public final class ContentUpload implements AutoCloseable {
   /** The extent that the next byte belongs to. */
   private ExtentStorage.Upload withRoom() {
     ExtentStorage.Upload last = open;
-    if (last != null && openBytes < MAX_EXTENT_BYTES) {
+    if (last != null && openBytes < last.advisedBytes()) {
       return last;
+    }
+    if (epoch == null) {
+      epoch = extents.holdEpoch();
     }
     ExtentStorage.Upload begun = last == null ? extents.begin() : after(last);
     open = begun;
@@ -185,6 +190,10 @@ public final class ContentUpload implements AutoCloseable {
 
   @Override
   public void close() {
+    if (epoch != null) {
+      epoch.close();
+      epoch = null;
+    }
     if (open != null) {
       open.close();
       open = null;

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One scrub of this node: its metadata, then every referenced extent. A damaged copy is set aside
- * and fetched again as after any read; the pass waits for that, and names what remains affected.
+ * One scrub of this node: its metadata, then every referenced extent of its partitions. A damaged
+ * copy is set aside and fetched again as after any read; the pass waits for that, and names what
+ * remains affected.
  *
  * <p>One thread runs it; {@link #report} is thread-safe.
  */
@@ -101,7 +102,8 @@ final class ScrubPass {
     }
     List<ExtentId> page = ObjectQueries.referencedExtents(rows, null, PAGE);
     while (!page.isEmpty()) {
-      report.setTotalExtents(report.getTotalExtents() + page.size());
+      report.setTotalExtents(
+          report.getTotalExtents() + page.stream().filter(extents.share()).count());
       page = ObjectQueries.referencedExtents(rows, page.getLast(), PAGE);
     }
   }
@@ -115,7 +117,7 @@ final class ScrubPass {
 
   private void checkExtents() throws InterruptedException {
     for (List<ExtentId> page = page(null); !page.isEmpty(); page = page(page.getLast())) {
-      for (ExtentId id : page) {
+      for (ExtentId id : page.stream().filter(extents.share()).toList()) {
         OptionalLong bytes = scrubber.verify(id, bytesPerSecond);
         if (Thread.interrupted()) {
           throw new InterruptedException();
@@ -141,6 +143,8 @@ final class ScrubPass {
   private void awaitRepairs() throws InterruptedException {
     for (int idle = 0; !bad.isEmpty() && idle < IDLE_POLLS; idle++) {
       Thread.sleep(POLL);
+      // A partition may have moved away during the pass.
+      bad.removeIf(extents.share().negate());
       if (bad.removeIf(this::isRepaired)) {
         idle = 0;
       }

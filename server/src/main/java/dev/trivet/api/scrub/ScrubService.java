@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The client service Scrub: asks all members, and combines their reports. Methods block. */
 public final class ScrubService extends ScrubGrpc.ScrubImplBase {
@@ -30,8 +31,18 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
 
   private final LocalScrub local;
   private final PeerNetwork peers;
+  private final Supplier<List<String>> absentHolders;
 
   public ScrubService(LocalScrub local, PeerNetwork peers) {
+    this(local, peers, List::of);
+  }
+
+  /**
+   * @param absentHolders the names that have partitions but are not members, so that nobody checks
+   *     their share
+   */
+  public ScrubService(LocalScrub local, PeerNetwork peers, Supplier<List<String>> absentHolders) {
+    this.absentHolders = absentHolders;
     this.local = local;
     this.peers = peers;
   }
@@ -60,6 +71,14 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
     reports.add(own.toBuilder().setMember(peers.self().name()).build());
     calls.forEach(
         (member, response) -> reports.add(reportOf(response).setMember(member.name()).build()));
+    for (String name : absentHolders.get()) {
+      reports.add(
+          ScrubReport.newBuilder()
+              .setMember(name)
+              .setState(ScrubReport.State.UNREACHABLE)
+              .setError("it has partitions, but is not a member")
+              .build());
+    }
     reports.sort(Comparator.comparing(ScrubReport::getMember));
     return combine(reports);
   }

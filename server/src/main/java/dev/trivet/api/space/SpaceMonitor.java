@@ -7,6 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.DiskSpace.Usage;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.peer.ObserveNodeResponse;
@@ -26,7 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Estimates the free space of the fullest reachable member.
+ * Estimates the free space of the fullest reachable member. If a layout spreads the extents, it
+ * reports their combined space instead.
  *
  * <p>This node's {@link DiskSpace} is consulted for every request. The other members are polled on
  * demand, at most once a second. Every member stores everything, so what this node's disk has lost
@@ -47,6 +49,7 @@ public final class SpaceMonitor implements AutoCloseable {
   private final DiskSpace disk;
   private final Supplier<Collection<ObserveNodeResponse>> others;
   private final Store store;
+  private final Supplier<@Nullable Room> spreadRoom;
 
   /** Guards {@link #isClosed}, and is held while the store is read. */
   private final ReentrantLock storeLock = new ReentrantLock();
@@ -69,6 +72,18 @@ public final class SpaceMonitor implements AutoCloseable {
    */
   public SpaceMonitor(
       DiskSpace disk, Supplier<Collection<ObserveNodeResponse>> others, Store store) {
+    this(disk, others, store, () -> null);
+  }
+
+  /**
+   * @param spreadRoom as {@link dev.trivet.extents.ExtentStorage#spreadRoom}
+   */
+  public SpaceMonitor(
+      DiskSpace disk,
+      Supplier<Collection<ObserveNodeResponse>> others,
+      Store store,
+      Supplier<@Nullable Room> spreadRoom) {
+    this.spreadRoom = spreadRoom;
     this.disk = disk;
     this.others = others;
     this.store = store;
@@ -94,22 +109,22 @@ public final class SpaceMonitor implements AutoCloseable {
 
   /** The space as clients see it. Does not block. */
   public ClusterSpace space() {
-    Usage fullest = fullest();
+    Room room = room();
     return ClusterSpace.newBuilder()
-        .setTotalBytes(fullest.totalBytes())
-        .setAvailableBytes(Math.max(0, fullest.aboveSoftLimit()))
+        .setTotalBytes(room.totalBytes())
+        .setAvailableBytes(Math.max(0, room.aboveSoftLimit()))
         .setTrash(trash)
         .build();
   }
 
   /** Does not block. */
   public boolean isAtSoftLimit() {
-    return fullest().aboveSoftLimit() <= 0;
+    return room().aboveSoftLimit() <= 0;
   }
 
   /** Does not block. */
   public boolean isAtHardLimit() {
-    return fullest().aboveHardLimit() <= 0;
+    return room().aboveHardLimit() <= 0;
   }
 
   /** The error for a request that does not fit. Does not block. */
@@ -147,8 +162,13 @@ public final class SpaceMonitor implements AutoCloseable {
     }
   }
 
-  private Usage fullest() {
+  private Room room() {
     var _ = pollIfDue();
+    Room spread = spreadRoom.get();
+    return spread == null ? fullest().room() : spread;
+  }
+
+  private Usage fullest() {
     Poll poll = last;
     Usage fullest = disk.usage();
     if (poll.ageNanos() >= MAX_AGE_NANOS) {
@@ -180,7 +200,9 @@ public final class SpaceMonitor implements AutoCloseable {
     List<Usage> usages = List.of();
     try {
       readTrash();
-      usages = others.get().stream().map(SpaceMonitor::usage).toList();
+      if (spreadRoom.get() == null) {
+        usages = others.get().stream().map(SpaceMonitor::usage).toList();
+      }
     } catch (RuntimeException e) {
       LOG.debug(
           getMarker("SpaceMonitor.the-cluster-s-disk-space-could-not-be-measured"),

@@ -154,9 +154,13 @@ public final class ObjectQueries {
    * @param after ids up to and including this one are left out; null to begin
    */
   public static List<ExtentId> referencedExtents(Rows rows, @Nullable ExtentId after, int limit) {
+    return referencedBetween(rows, after == null ? new byte[0] : successor(after), null, limit);
+  }
+
+  private static List<ExtentId> referencedBetween(
+      Rows rows, byte[] from, byte @Nullable [] to, int limit) {
     List<ExtentId> ids = new ArrayList<>();
-    byte[] from = after == null ? new byte[0] : Arrays.copyOf(after.toBytes(), ExtentId.BYTES + 1);
-    try (Cursor cursor = rows.scan(Table.EXTENT, from, null)) {
+    try (Cursor cursor = rows.scan(Table.EXTENT, from, to)) {
       while (ids.size() < limit && cursor.next()) {
         if (ExtentReferences.decode(cursor.value()).getReferences() > 0) {
           ids.add(ExtentId.of(cursor.key()));
@@ -164,6 +168,22 @@ public final class ObjectQueries {
       }
     }
     return ids;
+  }
+
+  /**
+   * The referenced extents of one partition, in ascending order.
+   *
+   * @param after the exclusive lower bound, in that partition; null for none
+   */
+  public static List<ExtentId> referencedInPartition(
+      Rows rows, int partition, @Nullable ExtentId after, int limit) {
+    byte[] from = after == null ? new byte[] {(byte) partition} : successor(after);
+    return referencedBetween(
+        rows, from, partition == 0xff ? null : new byte[] {(byte) (partition + 1)}, limit);
+  }
+
+  private static byte[] successor(ExtentId id) {
+    return Arrays.copyOf(id.toBytes(), ExtentId.BYTES + 1);
   }
 
   /** Garbage from before a log time, from the oldest on. */

@@ -1,0 +1,102 @@
+package dev.trivet.extents.placement;
+
+import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.peer.ExtentStatRequest;
+import dev.trivet.proto.peer.ExtentStatResponse;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The free space of the reachable members. Each is polled on demand and on its own, so one that
+ * hangs delays no other. Thread-safe; nothing blocks.
+ */
+final class MemberRooms {
+  private static final long MIN_PERIOD_MILLIS = 100;
+  private static final long MAX_PERIOD_MILLIS = 900;
+
+  /** A member is polled again before writes at this rate could fill it. */
+  private static final long FILL_BYTES_PER_MILLI = 1 << 20;
+
+  private static final ExtentStatRequest REQUEST =
+      ExtentStatRequest.newBuilder().setWithRoom(true).build();
+
+  private final PeerNetwork network;
+  private final Supplier<Room> own;
+  private final Map<String, Long> dueNanos = new HashMap<>();
+  private final Set<String> inFlight = new HashSet<>();
+  private volatile Map<String, Room> rooms = Map.of();
+  private final Set<String> down = ConcurrentHashMap.newKeySet();
+
+  MemberRooms(PeerNetwork network, Supplier<Room> own) {
+    this.network = network;
+    this.own = own;
+  }
+
+  /** Starts the polls that are due, and returns the latest results by name. */
+  synchronized Map<String, Room> poll() {
+    String self = network.self().name();
+    List<Member> others = network.others();
+    if (isDue(self)) {
+      Set<String> names = others.stream().map(Member::name).collect(Collectors.toSet());
+      dueNanos.keySet().retainAll(names);
+      down.retainAll(names);
+      record(self, own.get());
+    }
+    for (Member other : others) {
+      if (isDue(other.name()) && inFlight.add(other.name())) {
+        var _ =
+            PeerStats.call(network, other, REQUEST)
+                .thenAccept(
+                    response ->
+                        record(other.name(), response.map(MemberRooms::roomOf).orElse(null)));
+      }
+    }
+    return rooms;
+  }
+
+  /** Whether the member's last poll failed. */
+  boolean isDown(String name) {
+    return down.contains(name);
+  }
+
+  private boolean isDue(String name) {
+    Long due = dueNanos.get(name);
+    return due == null || System.nanoTime() - due >= 0;
+  }
+
+  private synchronized void record(String name, @Nullable Room room) {
+    long periodMillis =
+        room == null || room.aboveSoftLimit() <= 0
+            ? MAX_PERIOD_MILLIS
+            : Math.clamp(
+                room.aboveSoftLimit() / FILL_BYTES_PER_MILLI, MIN_PERIOD_MILLIS, MAX_PERIOD_MILLIS);
+    dueNanos.put(name, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(periodMillis));
+    inFlight.remove(name);
+    Map<String, Room> next = new HashMap<>(rooms);
+    next.keySet().retainAll(dueNanos.keySet());
+    if (room == null) {
+      next.remove(name);
+      down.add(name);
+    } else {
+      next.put(name, room);
+      down.remove(name);
+    }
+    rooms = Map.copyOf(next);
+  }
+
+  private static Room roomOf(ExtentStatResponse response) {
+    return new Room(
+        response.getDiskTotalBytes(),
+        response.getAboveSoftLimitBytes(),
+        response.getAboveHardLimitBytes());
+  }
+}

@@ -1,0 +1,76 @@
+package dev.trivet.extents.placement;
+
+import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.peer.ExtentStatRequest;
+import dev.trivet.proto.peer.ExtentStatResponse;
+import dev.trivet.proto.peer.ExtentsGrpc;
+import dev.trivet.state.entry.ExtentId;
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Asks other members about their extents and their disks. */
+public final class PeerStats {
+  private static final long TIMEOUT_SECONDS = 3;
+
+  private PeerStats() {}
+
+  /** Completes within three seconds: with the response, or with nothing after a failure. */
+  public static CompletableFuture<Optional<ExtentStatResponse>> call(
+      PeerNetwork network, Member member, ExtentStatRequest request) {
+    Collector collector = new Collector();
+    // The call may outlive the client's request that caused it.
+    Context.ROOT.run(
+        () ->
+            ExtentsGrpc.newStub(network.channel(member))
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .stat(request, collector));
+    return collector.result;
+  }
+
+  /** Asks members concurrently, and returns the responses that arrive. */
+  public static List<ExtentStatResponse> callAll(
+      PeerNetwork network, List<Member> members, ExtentStatRequest request) {
+    var calls = members.stream().map(member -> call(network, member, request)).toList();
+    return calls.stream().flatMap(call -> call.join().stream()).toList();
+  }
+
+  public static ExtentStatRequest.Builder about(List<ExtentId> ids) {
+    return ExtentStatRequest.newBuilder()
+        .addAllIds(ids.stream().map(ExtentId::toByteString).toList());
+  }
+
+  /** The ids of a request whose flag is set in a response. */
+  public static Set<ExtentId> flagged(List<ExtentId> ids, List<Boolean> flags) {
+    return IntStream.range(0, Math.min(ids.size(), flags.size()))
+        .filter(flags::get)
+        .mapToObj(ids::get)
+        .collect(Collectors.toSet());
+  }
+
+  private static final class Collector implements StreamObserver<ExtentStatResponse> {
+    final CompletableFuture<Optional<ExtentStatResponse>> result = new CompletableFuture<>();
+
+    @Override
+    public void onNext(ExtentStatResponse response) {
+      result.complete(Optional.of(response));
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      result.complete(Optional.empty());
+    }
+
+    @Override
+    public void onCompleted() {
+      result.complete(Optional.empty());
+    }
+  }
+}

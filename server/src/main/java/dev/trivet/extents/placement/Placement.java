@@ -1,0 +1,235 @@
+package dev.trivet.extents.placement;
+
+import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerNetwork;
+import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
+import dev.trivet.state.layout.Partition;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's view of which members store which extents. Without a layout, all store everything and
+ * nothing is polled. Thread-safe.
+ */
+public final class Placement {
+  private final Store store;
+  private final PeerNetwork network;
+  private final MemberRooms rooms;
+  private final Set<Pin> pins = new HashSet<>();
+
+  /** The newest layout that was read. Written under this object's lock. */
+  private volatile @Nullable Layout latest;
+
+  private volatile @Nullable ClusterRoom lastRoom;
+
+  /**
+   * Where a new extent goes.
+   *
+   * @param partition null without a layout
+   * @param roomBytes what its fullest destination has left
+   */
+  public record Target(ExtentId id, @Nullable Partition partition, long roomBytes) {
+    public boolean includes(Member member) {
+      return partition == null || partition.isStoredBy(member.name());
+    }
+  }
+
+  /**
+   * Keeps {@link #oldestUploadEpoch} from rising until it is closed, which may be done repeatedly.
+   */
+  public final class Pin implements AutoCloseable {
+    private final long epoch = epochOf(latest);
+
+    private Pin() {}
+
+    @Override
+    public void close() {
+      synchronized (Placement.this) {
+        pins.remove(this);
+      }
+    }
+  }
+
+  /**
+   * @param ownRoom measures this node's disk
+   */
+  public Placement(Store store, PeerNetwork network, Supplier<Room> ownRoom) {
+    this.store = store;
+    this.network = network;
+    this.rooms = new MemberRooms(network, ownRoom);
+  }
+
+  public Store store() {
+    return store;
+  }
+
+  public PeerNetwork network() {
+    return network;
+  }
+
+  /** The layout that this node has applied; null if there is none. */
+  public @Nullable Layout layout() {
+    Layout read;
+    try (ReadView view = store.view()) {
+      read = Layout.in(view, latest);
+    }
+    if (read != null) {
+      remember(read);
+    }
+    return read;
+  }
+
+  private synchronized void remember(Layout read) {
+    Layout known = latest;
+    if (known == null || known.version() < read.version()) {
+      latest = read;
+    }
+  }
+
+  /**
+   * Reads the layout and polls the members. To be called every second, so that no request has to
+   * wait for that.
+   */
+  public void refresh() {
+    if (layout() != null) {
+      var _ = rooms.poll();
+    }
+  }
+
+  /**
+   * Chooses a new extent's id and destinations, from one version of the layout.
+   *
+   * @param sizeBytes 0 if it is not known
+   */
+  public Target choose(long sizeBytes, RandomGenerator random) {
+    Layout layout = layout();
+    if (layout == null) {
+      return new Target(new ExtentId(random.nextLong(), random.nextLong()), null, Long.MAX_VALUE);
+    }
+    ClusterRoom.Candidate chosen = roomIn(layout).choose(sizeBytes, random);
+    return new Target(
+        layout.newId(chosen.partition().number(), random.nextLong(), random.nextLong()),
+        chosen.partition(),
+        chosen.roomBytes());
+  }
+
+  /** The cluster's space; null without a layout. Neither blocks nor reads the store. */
+  public @Nullable Room clusterRoom() {
+    Layout layout = latest;
+    return layout == null ? null : roomIn(layout).sum();
+  }
+
+  private ClusterRoom roomIn(Layout layout) {
+    Map<String, Room> measured = rooms.poll();
+    ClusterRoom room = lastRoom;
+    if (room == null || !room.isFor(layout, measured)) {
+      room = new ClusterRoom(layout, measured);
+      lastRoom = room;
+    }
+    return room;
+  }
+
+  /**
+   * All other members, in the order in which to ask them for an extent: holders first, and those
+   * that are down last. The order differs by extent, to spread the load.
+   */
+  public List<Member> sources(ExtentId id) {
+    List<Member> sources = new ArrayList<>(network.others());
+    Collections.rotate(sources, (int) -((id.low() >>> 1) % Math.max(1, sources.size())));
+    Layout layout = latest;
+    if (layout != null) {
+      Partition partition = layout.partition(id.partition());
+      List<Member> up = reachable();
+      sources.sort(
+          Comparator.comparing((Member member) -> !up.contains(member))
+              .thenComparing(member -> !partition.holders().contains(member.name()))
+              .thenComparing(member -> !partition.isStoredBy(member.name())));
+    }
+    return sources;
+  }
+
+  /** The other members that hold a partition and are not known to be down. */
+  public List<Member> reachableHolders(Partition partition) {
+    return reachable().stream()
+        .filter(member -> partition.holders().contains(member.name()))
+        .toList();
+  }
+
+  private List<Member> reachable() {
+    return network.others().stream().filter(member -> !rooms.isDown(member.name())).toList();
+  }
+
+  /**
+   * The numbers of the partitions that this node holds, without those that it is still receiving.
+   */
+  public BitSet heldPartitions() {
+    Layout layout = layout();
+    BitSet held = new BitSet();
+    for (int number = 0; number < Layout.PARTITIONS; number++) {
+      held.set(
+          number,
+          layout == null || layout.partition(number).holders().contains(network.self().name()));
+    }
+    return held;
+  }
+
+  /** Whether this node holds or is receiving an extent's partition. */
+  public boolean belongsHere(ExtentId id) {
+    Layout layout = layout();
+    return layout == null || layout.partition(id.partition()).isStoredBy(network.self().name());
+  }
+
+  /** The names of the holders that are not members now. */
+  public List<String> absentHolders() {
+    Layout layout = layout();
+    Set<String> names = new TreeSet<>();
+    if (layout != null) {
+      layout.partitions().forEach(partition -> names.addAll(partition.holders()));
+    }
+    names.remove(network.self().name());
+    network.others().forEach(member -> names.remove(member.name()));
+    return List.copyOf(names);
+  }
+
+  /**
+   * Those of the extents that a reader on another reachable member holds. Blocks. Without a layout
+   * there are none, because readers have their own copies.
+   */
+  public Set<ExtentId> heldElsewhere(List<ExtentId> ids) {
+    Set<ExtentId> held = new HashSet<>();
+    if (!ids.isEmpty() && layout() != null) {
+      PeerStats.callAll(network, reachable(), PeerStats.about(ids).setWithHolds(true).build())
+          .forEach(response -> held.addAll(PeerStats.flagged(ids, response.getHeldList())));
+    }
+    return held;
+  }
+
+  /** To be called before a sender's first {@link #choose}. */
+  public synchronized Pin pin() {
+    Pin pin = new Pin();
+    pins.add(pin);
+    return pin;
+  }
+
+  /** No running or future upload of this node has a lower epoch. */
+  public synchronized long oldestUploadEpoch() {
+    return pins.stream().mapToLong(pin -> pin.epoch).reduce(epochOf(latest), Math::min);
+  }
+
+  private static long epochOf(@Nullable Layout layout) {
+    return layout == null ? 0 : layout.epoch();
+  }
+}
