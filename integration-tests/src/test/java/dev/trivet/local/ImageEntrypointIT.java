@@ -79,6 +79,14 @@ final class ImageEntrypointIT {
   }
 
   @Test
+  void aPrivilegedPodFindsItsLimitInTheHostsCgroupTree() throws Exception {
+    Files.writeString(home.resolve("own-cgroup"), "0::/memory\n");
+
+    assertThat(runLimited("memory/memory.max", "" + (384 << 20), "", "csi"))
+        .contains("-XX:MaxHeapSize=" + (128 << 20));
+  }
+
+  @Test
   void anExplicitSizeWinsOverTheLimit() throws Exception {
     assertThat(runLimited("memory.max", "" + (1 << 30), "-Xmx300m", "serve"))
         .contains("-XX:MaxHeapSize=" + (300 << 20));
@@ -116,6 +124,9 @@ final class ImageEntrypointIT {
     Files.createDirectories(cgroup.resolve("memory"));
     Files.writeString(cgroup.resolve(file), content + "\n");
     String script = "mount --bind \"$0\" /sys/fs/cgroup && exec \"$@\"";
+    if (Files.exists(home.resolve("own-cgroup"))) {
+      script = "mount --bind \"$0/../own-cgroup\" /proc/$$/cgroup && " + script;
+    }
     return run(
         List.of("unshare", "-rm", "sh", "-c", script, cgroup.toString()),
         javaOptions + " -XX:+PrintCommandLineFlags --dry-run",
