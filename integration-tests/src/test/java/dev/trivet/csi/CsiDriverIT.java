@@ -219,6 +219,7 @@ final class CsiDriverIT {
     fails(FAILED_PRECONDITION, "counted", () -> csi.delete("counted"));
     csi.unpublish("counted", targets.get(1));
     assertThat(client.volumes().get("counted").getHoldersList()).isEmpty();
+    assertThat(settings("a").mounts().resolve("counted")).doesNotExist();
   }
 
   @Test

@@ -149,6 +149,8 @@ public final class Targets {
       }
     }
     core.unmount(volume, limit);
+    // Names are never reused, so the directories would pile up.
+    var _ = root.resolve(volume).toFile().delete();
   }
 
   private boolean isPublished(String volume) throws IOException {
