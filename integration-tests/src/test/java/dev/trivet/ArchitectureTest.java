@@ -67,7 +67,8 @@ final class ArchitectureTest {
   static final ArchRule onlyTheKernelPackageOfTheMountCallsNativeCode =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.trivet.mount..", "dev.trivet.plugin..", "dev.trivet.cli..")
+          .resideInAnyPackage(
+              "dev.trivet.mount..", "dev.trivet.plugin..", "dev.trivet.csi..", "dev.trivet.cli..")
           .and()
           .resideOutsideOfPackage("dev.trivet.mount.kernel")
           .should()

@@ -12,8 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * What {@code mount}, {@code umount} and {@code volume-plugin} print in each form of output. They
- * are processes: what they do outlasts a call, and ends with them.
+ * What {@code mount}, {@code umount} and the drivers print in each form of output. They are
+ * processes: what they do outlasts a call, and ends with them.
  */
 final class MountFormsIT extends MountedVolumes {
   /** What a command prints as each form; {@code @} stands for a path. */
@@ -82,6 +82,18 @@ final class MountFormsIT extends MountedVolumes {
 
         assertThat(said.readLine()).isNull();
       }
+    }
+  }
+
+  @Test
+  void theCsiDriverPrintsItsSocketAsJson() throws Exception {
+    Process driver =
+        start("json", "csi", "--node-id=a", "--kubelet-dir=" + folder, "--state-dir=" + folder);
+    try (BufferedReader output = driver.inputReader()) {
+      assertThat(output.readLine())
+          .isEqualTo("{\"path\":\"" + folder + "/plugins/csi.trivet.dev/csi.sock\"}");
+    } finally {
+      driver.destroyForcibly().waitFor();
     }
   }
 
