@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -22,6 +23,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -64,14 +66,18 @@ public final class PemFiles {
   /**
    * The first private key of a file.
    *
-   * @throws TrivetException INVALID_ARGUMENT, also when it is not PKCS#8 without a password
+   * @throws TrivetException INVALID_ARGUMENT, also when it has a password or is neither PKCS#8 nor
+   *     PKCS#1
    */
   public static PrivateKey key(Path file) {
     Matcher blocks = PEM.matcher(read(file));
     while (blocks.find()) {
       String kind = blocks.group(1);
       if (kind.equals("PRIVATE KEY")) {
-        return key(file, Base64.getMimeDecoder().decode(blocks.group(2)));
+        return key(file, decode(file, blocks.group(2)));
+      }
+      if (kind.equals("RSA PRIVATE KEY")) {
+        return key(file, rsaToPkcs8(decode(file, blocks.group(2))));
       }
       if (kind.endsWith(" PRIVATE KEY")) {
         throw bad(
@@ -93,7 +99,7 @@ public final class PemFiles {
     while (blocks.find()) {
       switch (blocks.group(1)) {
         case "PUBLIC KEY" -> {
-          return publicKey(file, Base64.getMimeDecoder().decode(blocks.group(2)));
+          return publicKey(file, decode(file, blocks.group(2)));
         }
         case "CERTIFICATE" -> {
           return certificates(file).getFirst().getPublicKey();
@@ -115,6 +121,24 @@ public final class PemFiles {
       }
     }
     throw bad(file, "its public key is none of " + ALGORITHMS + ", or damaged");
+  }
+
+  /**
+   * Helm and cert-manager write RSA keys as PKCS#1, which Java reads only in a PrivateKeyInfo (RFC
+   * 5208).
+   */
+  private static byte[] rsaToPkcs8(byte[] pkcs1) {
+    byte[] versionAndAlgorithm = HexFormat.of().parseHex("020100300d06092a864886f70d0101010500");
+    int length = versionAndAlgorithm.length + 4 + pkcs1.length;
+    // A SEQUENCE and an OCTET STRING. The length of every usable key takes two bytes.
+    return ByteBuffer.allocate(4 + length)
+        .putShort((short) 0x3082)
+        .putShort((short) length)
+        .put(versionAndAlgorithm)
+        .putShort((short) 0x0482)
+        .putShort((short) pkcs1.length)
+        .put(pkcs1)
+        .array();
   }
 
   private static PrivateKey key(Path file, byte[] encoded) {
@@ -165,6 +189,14 @@ public final class PemFiles {
     } catch (GeneralSecurityException ignored) {
       // The keys are of different kinds.
       return false;
+    }
+  }
+
+  private static byte[] decode(Path file, String base64) {
+    try {
+      return Base64.getMimeDecoder().decode(base64);
+    } catch (IllegalArgumentException e) {
+      throw bad(file, "its key is damaged", e);
     }
   }
 

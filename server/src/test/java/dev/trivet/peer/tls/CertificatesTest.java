@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.TrivetException;
 import dev.trivet.foreign.TestCertificates;
+import dev.trivet.pem.PemFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -72,13 +73,19 @@ final class CertificatesTest {
   }
 
   @Test
+  void anRsaKeyMayBeInTheFormThatHelmWrites() throws Exception {
+    Path pkcs1 = folder.resolve("pkcs1.key");
+    authority.openssl(List.of("rsa", "-traditional", "-in", "n2.key", "-out", pkcs1.toString()));
+
+    assertThat(PemFiles.key(pkcs1)).isEqualTo(PemFiles.key(authority.key("n2")));
+  }
+
+  @Test
   void anOldFormOfKeyIsRefusedWithTheCommandThatMakesTheNewOne() throws Exception {
-    authority.openssl(
-        List.of(
-            "rsa", "-traditional", "-in", "n2.key", "-out", folder.resolve("old.key").toString()));
+    authority.openssl(List.of("ec", "-in", "n1.key", "-out", folder.resolve("old.key").toString()));
 
     assertIsRefused(
-        files(authority.certificate("n2"), "old"),
+        files(authority.certificate("n1"), "old"),
         "openssl pkcs8 -topk8 -nocrypt -in " + folder.resolve("old.key"));
   }
 
