@@ -293,6 +293,7 @@ public final class ClientApi implements AutoCloseable {
         HealthPages.handlers(
             floors.log(),
             floors.store(),
+            floors.report()::extentsToCopy,
             monitoring::scrape,
             MaintenanceService.ETCD_VERSION,
             NodeReportService.version()));

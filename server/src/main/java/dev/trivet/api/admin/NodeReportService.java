@@ -60,6 +60,11 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
     return disk;
   }
 
+  /** The number of extents that this node lacks, without those that no member can supply. */
+  public long extentsToCopy() {
+    return Math.max(0, extents.missingCount() - damage.get().lostExtents());
+  }
+
   @Override
   public void observe(ObserveNodeRequest request, StreamObserver<ObserveNodeResponse> observer) {
     Calls.answer(observer, this::report);

@@ -12,14 +12,16 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /**
  * A node's health endpoints.
  *
  * <ul>
  *   <li>{@code /livez}: the process responds.
- *   <li>{@code /readyz}: it could serve a linearizable read now.
- *   <li>{@code /health}: the same, in the format of etcd.
+ *   <li>{@code /readyz}: it could serve a linearizable read now. With {@code data=true}, it also
+ *       has no extent left to copy, so that another node may stop.
+ *   <li>{@code /health}: it could serve such a read, in the format of etcd.
  *   <li>{@code /version}: etcd's API version, and Trivet's own.
  *   <li>{@code /metrics}: metrics for Prometheus.
  * </ul>
@@ -29,10 +31,12 @@ public final class HealthPages {
 
   private final CommandLog log;
   private final Store store;
+  private final LongSupplier extentsToCopy;
 
-  private HealthPages(CommandLog log, Store store) {
+  private HealthPages(CommandLog log, Store store, LongSupplier extentsToCopy) {
     this.log = log;
     this.store = store;
+    this.extentsToCopy = extentsToCopy;
   }
 
   /**
@@ -43,7 +47,21 @@ public final class HealthPages {
    */
   public static Map<String, HttpHandler> handlers(
       CommandLog log, Store store, HttpHandler metrics, String etcdVersion, String version) {
-    HealthPages pages = new HealthPages(log, store);
+    return handlers(log, store, () -> 1, metrics, etcdVersion, version);
+  }
+
+  /**
+   * The same for a node that can count the extents it has yet to copy. No other passes {@code
+   * data=true}.
+   */
+  public static Map<String, HttpHandler> handlers(
+      CommandLog log,
+      Store store,
+      LongSupplier extentsToCopy,
+      HttpHandler metrics,
+      String etcdVersion,
+      String version) {
+    HealthPages pages = new HealthPages(log, store, extentsToCopy);
     String versions =
         "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"trivet\":\"%s\"}"
             .formatted(etcdVersion, etcdVersion.replaceFirst("\\.[0-9]+$", ".0"), version);
@@ -64,6 +82,11 @@ public final class HealthPages {
     // The barrier comes first: this node may not have applied the clearing of an alarm yet.
     String notRead = whyNot();
     String reason = isAny(Counter.CORRUPT_ALARMS) ? ErrorCode.CORRUPT.text() : notRead;
+    if (reason.isEmpty()
+        && ("&" + call.query() + "&").contains("&data=true&")
+        && extentsToCopy.getAsLong() > 0) {
+      reason = "still copying data";
+    }
     return reason.isEmpty()
         ? HttpReply.text(200, "ok\n")
         : HttpReply.text(503, "not ready: " + reason + "\n");

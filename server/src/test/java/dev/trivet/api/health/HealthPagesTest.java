@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.Inbox;
 import dev.trivet.api.ApiCluster;
+import dev.trivet.api.ApiNode;
 import dev.trivet.proto.etcd.AlarmRequest;
 import dev.trivet.proto.etcd.AlarmType;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
+import dev.trivet.state.entry.ExtentId;
+import dev.trivet.store.Table;
 import io.grpc.Channel;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
@@ -44,6 +47,25 @@ final class HealthPagesTest {
         // Patroni takes these two apart and reads numbers.
         .containsPattern("\"etcdserver\":\"3\\.5\\.[0-9]+\"")
         .contains("\"etcdcluster\":\"3.5.0\"", "\"trivet\":\"");
+  }
+
+  @Test
+  void aNodeThatLacksAnExtentIsReadyOnlyIfDataIsNotAskedFor() throws Exception {
+    ApiNode node = cluster.follower(0);
+    String address = node.self.clientAddress();
+    byte[] extent = new byte[ExtentId.BYTES];
+    node.store.putLocal(Table.MISSING, extent, new byte[] {1});
+    try {
+      HttpResponse<String> response = get(address, "/readyz?data=true");
+      assertThat(response.statusCode()).isEqualTo(503);
+      assertThat(response.body()).isEqualTo("not ready: still copying data\n");
+      assertThat(get(address, "/readyz").statusCode()).isEqualTo(200);
+    } finally {
+      node.store.deleteLocal(Table.MISSING, extent);
+    }
+    // Other tests may have left followers without an extent.
+    assertThat(get(cluster.leader().self.clientAddress(), "/readyz?data=true").statusCode())
+        .isEqualTo(200);
   }
 
   @Test
