@@ -73,6 +73,9 @@ public final class CsiCommand implements Callable<Integer> {
               + " volume), or all (also create, expand and delete volumes) (default: ${DEFAULT-VALUE}).")
   private ControllerScope controller = ControllerScope.NONE;
 
+  @Option(names = "--no-failover", description = "Leave the pods of a lost server to Kubernetes.")
+  private boolean skipsFailover;
+
   @Option(
       names = "--standby",
       description = "If a driver is running, exit with code 75 instead of taking over.")
@@ -86,7 +89,7 @@ public final class CsiCommand implements Callable<Integer> {
     ControllerSettings kubernetes =
         controller == ControllerScope.NONE
             ? null
-            : ControllerSettings.ofPod(controller == ControllerScope.ALL);
+            : ControllerSettings.ofPod(controller == ControllerScope.ALL, !skipsFailover);
     CountDownLatch closed = new CountDownLatch(1);
     try (TrivetClient client = connection.connect();
         CsiDriver driver = CsiDriver.start(settings, client, !isStandby)) {

@@ -12,8 +12,10 @@ import java.nio.file.Path;
  *
  * @param namespace of the leader's Lease
  * @param managesStorage false if the standard sidecars provision, expand and delete volumes
+ * @param failsOver whether to replace the pods of a lost server
  */
-public record ControllerSettings(KubernetesApi api, String namespace, boolean managesStorage) {
+public record ControllerSettings(
+    KubernetesApi api, String namespace, boolean managesStorage, boolean failsOver) {
   private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
 
   /**
@@ -21,7 +23,8 @@ public record ControllerSettings(KubernetesApi api, String namespace, boolean ma
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if there is none
    */
-  public static ControllerSettings ofPod(boolean managesStorage) throws IOException {
+  public static ControllerSettings ofPod(boolean managesStorage, boolean failsOver)
+      throws IOException {
     String host = System.getenv("KUBERNETES_SERVICE_HOST");
     String port = System.getenv("KUBERNETES_SERVICE_PORT");
     Path token = ACCOUNT.resolve("token");
@@ -34,6 +37,7 @@ public record ControllerSettings(KubernetesApi api, String namespace, boolean ma
     return new ControllerSettings(
         new KubernetesApi(server, ACCOUNT.resolve("ca.crt"), token),
         Files.readString(ACCOUNT.resolve("namespace")).strip(),
-        managesStorage);
+        managesStorage,
+        failsOver);
   }
 }

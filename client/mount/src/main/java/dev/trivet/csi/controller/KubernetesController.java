@@ -5,6 +5,9 @@ import dev.trivet.csi.kubernetes.KubernetesApi;
 import dev.trivet.csi.kubernetes.LeaderElection;
 import dev.trivet.csi.kubernetes.Reconciler;
 import dev.trivet.csi.kubernetes.Reconcilers;
+import dev.trivet.csi.pods.DeadMountRepair;
+import dev.trivet.csi.pods.Failover;
+import dev.trivet.csi.pods.Heartbeats;
 import dev.trivet.csi.services.ControllerService;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,18 +32,26 @@ public record KubernetesController(
     // A server has one active driver, so the next one there continues to lead without a delay.
     LeaderElection.Candidate candidate =
         new LeaderElection.Candidate(settings.namespace(), driverName, nodeId);
-    List<Reconciler> all = new ArrayList<>(nodeReconcilers());
-    all.add(new LeaderElection(api, candidate, this::leaderReconcilers, System::nanoTime));
+    Heartbeats heartbeats = new Heartbeats(nodeId, System::nanoTime);
+    List<Reconciler> all = new ArrayList<>(nodeReconcilers(heartbeats));
+    all.add(
+        new LeaderElection(api, candidate, () -> leaderReconcilers(heartbeats), System::nanoTime));
     return Reconcilers.start(all, () -> true);
   }
 
-  private List<Reconciler> nodeReconcilers() {
-    return List.of();
+  private List<Reconciler> nodeReconcilers(Heartbeats heartbeats) {
+    Reconciler repair = new DeadMountRepair(settings.api(), nodeId, podsOnDeadMounts);
+    return settings.failsOver()
+        ? List.of(repair, heartbeats.watch(settings.api()))
+        : List.of(repair);
   }
 
-  private List<Reconciler> leaderReconcilers() {
+  private List<Reconciler> leaderReconcilers(Heartbeats heartbeats) {
     KubernetesApi api = settings.api();
     List<Reconciler> all = new ArrayList<>();
+    if (settings.failsOver()) {
+      all.add(new Failover(api, driverName, heartbeats, client.volumes()::get));
+    }
     if (settings.managesStorage()) {
       all.add(WorkQueue.start(api, new Provisioner(api, driverName, volumes)));
       all.add(WorkQueue.start(api, new Resizer(api, driverName, volumes)));
