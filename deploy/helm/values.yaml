@@ -1,0 +1,114 @@
+# How to use the chart: docs/how-to/deploy-kubernetes.md
+
+# Built from the repository's Dockerfile.
+image: trivet:0.1
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+nodes:
+  # Set one of `servers` and `storageClass`.
+  # The Kubernetes nodes that store the data, in a directory below `path`. Trivet's node k runs on the k-th, so keep the order.
+  servers: []
+  path: /var/lib/trivet
+  # A class of local disks.
+  storageClass: ""
+  # What each node claims. It does not limit a directory of `servers`, and cannot be changed later.
+  size: 100Gi
+  # 0 means the number of `servers`, or else 3. Nodes after the third join as storage members.
+  replicas: 0
+  # The nodes that you have drained and removed, such as [trivet-3]. The chart refuses to stop any other.
+  removed: []
+  # Allow an upgrade that restarts nodes while one is not ready. The cluster may pause.
+  updateWhileDegraded: false
+  # The JVM's sizes follow the memory limit, which must be at least 512Mi. A CPU limit would delay elections.
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 640Mi}
+  priorityClassName: system-cluster-critical
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  # Further options of `trivet serve`.
+  extraArgs: []
+
+# Use a cluster that runs elsewhere, and start no nodes. Needs auth.existingSecret, and tls.existingSecret unless `tls` is false.
+external:
+  endpoints: []
+  tls: true
+
+tls:
+  # A Secret with ca.crt, tls.crt and tls.key; for an external cluster, only ca.crt. By default the chart generates one.
+  existingSecret: ""
+  # Further names and addresses for the generated certificate.
+  extraNames: []
+  extraAddresses: []
+
+auth:
+  # A Secret with cluster-secret, root-password and driver-password. By default the chart generates one.
+  # An external cluster needs only driver-password, and root-password for backups.
+  existingSecret: ""
+  driverUser: kubernetes
+
+driver:
+  enabled: true
+  name: csi.trivet.dev
+  kubeletDir: /var/lib/kubelet
+  # Replace the pods of a lost server. One pod opts out with the annotation trivet.dev/failover: "false".
+  failover: true
+  # The memory limit must be at least 384Mi.
+  resources:
+    requests: {cpu: 50m, memory: 192Mi}
+    limits: {memory: 384Mi}
+  nodeSelector: {}
+  tolerations: [{operator: Exists}]
+  podAnnotations: {}
+
+# The standard CSI sidecars.
+sidecars:
+  # Provision and expand volumes with the sidecars instead of Trivet's controller.
+  provisioning: false
+  # Serve VolumeSnapshots. Needs their CRDs and the snapshot controller.
+  snapshots: false
+  # The Kubernetes project's image registry, or your mirror of it. Required with either of the above.
+  registry: ""
+  images:
+    provisioner: sig-storage/csi-provisioner:v5.2.0
+    resizer: sig-storage/csi-resizer:v1.13.2
+    snapshotter: sig-storage/csi-snapshotter:v8.2.0
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 128Mi}
+
+storageClass:
+  create: true
+  name: trivet
+  default: false
+  # To change these two later, first delete the StorageClass. Existing volumes stay as they are.
+  reclaimPolicy: Delete
+  # For example {durability: close, snapshots: "hourly=24,daily=7"}
+  parameters: {}
+
+services:
+  # The console, and the API for clients.
+  console: {type: ClusterIP, annotations: {}}
+  s3: {type: ClusterIP, annotations: {}}
+
+backup:
+  enabled: false
+  schedule: "17 */6 * * *"
+  # Set one of `repo`, as s3://BUCKET/PREFIX, and `existingClaim`, which must not be a Trivet volume.
+  repo: ""
+  endpoint: ""
+  region: us-east-1
+  existingClaim: ""
+  # A Secret with repo-key, which encrypts the backups; for S3 also access-key-id and secret-access-key.
+  existingSecret: ""
+  keep: {last: 4, daily: 7, weekly: 4}
+  resources:
+    requests: {memory: 128Mi}
+    limits: {memory: 512Mi}
+
+# Needs the Prometheus operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
