@@ -11,6 +11,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.node.bootstrap.InitialMember.Addresses;
 import dev.trivet.node.recovery.Recovery;
+import dev.trivet.node.recovery.Rejoin;
 import dev.trivet.proto.recovery.RecoveryReport;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -36,8 +37,8 @@ import picocli.CommandLine.Option;
         "Turn the data directory of the last surviving node into a new cluster of one member.",
     footer = {
       "Run it on the stopped node, only if a majority of the members is lost for good. It reports",
-      "what may be lost and asks for confirmation. The other members can never rejoin with their",
-      "data. -o value prints the new cluster's id. See docs/how-to/recover.md.",
+      "what may be lost and asks for confirmation. Other members can bring back only their extents,",
+      "with --rejoin. -o value prints the new cluster's id. See docs/how-to/recover.md.",
       "Example: trivet cluster recover --data-dir /var/lib/trivet --dry-run"
     })
 final class RecoverCommand implements Callable<Integer> {
@@ -55,6 +56,12 @@ final class RecoverCommand implements Callable<Integer> {
 
   @Option(names = "--dry-run", description = "Print the report and change nothing.")
   private boolean isDryRun;
+
+  @Option(
+      names = "--rejoin",
+      description =
+          "Instead, prepare another survivor to join the recovered cluster as a new node that keeps its extents.")
+  private boolean isRejoin;
 
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean isConfirmed;
@@ -93,8 +100,12 @@ final class RecoverCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--bump-revision is %d; it must be 0 to %d".formatted(revisionBump, MAX_REVISION_BUMP));
     }
+    if (isRejoin) {
+      rejoin();
+      return 0;
+    }
     RecoveryReport result;
-    try (Recovery recovery = prepare()) {
+    try (Recovery recovery = prepare(() -> Recovery.prepare(data, revisionBump, this::moved))) {
       describe(
           recovery.report(), output.isJson() || output.isValue() ? output::hint : output::line);
       if (!isDryRun) {
@@ -117,13 +128,56 @@ final class RecoverCommand implements Callable<Integer> {
                                 raft == null && peer == null && client == null
                                     ? "its usual options"
                                     : "'" + addressOptions(result) + "'")
-                        + " add empty nodes with 'trivet cluster add NAME'"));
+                        + (result.getHasLayout()
+                            ? " add the other survivors, prepared with --rejoin, and new nodes"
+                            : " add empty nodes")
+                        + " with 'trivet cluster add NAME'"));
     return 0;
   }
 
-  private Recovery prepare() throws IOException {
+  private void rejoin() throws IOException {
+    if (revisionBump != 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--bump-revision cannot be combined with --rejoin");
+    }
+    try (Rejoin rejoin = prepare(() -> Rejoin.prepare(data))) {
+      var old = rejoin.former().self();
+      Addresses addresses =
+          moved(new Addresses(old.raftAddress(), old.peerAddress(), old.clientAddress()));
+      RecoveryReport report =
+          RecoveryReport.newBuilder()
+              .setMember(old.name())
+              .setFormerClusterId(rejoin.former().clusterId())
+              .setRaftAddress(addresses.raft())
+              .setPeerAddress(addresses.peer())
+              .setClientAddress(addresses.client())
+              .build();
+      output.hint(
+          "%s becomes a new node and keeps its extents; its store and log move to %s"
+              .formatted(old.name(), rejoin.aside()));
+      if (!isDryRun) {
+        confirm(old.name());
+        rejoin.commit(addresses);
+      }
+      output.show(
+          () -> report,
+          List::of,
+          () ->
+              output.line(
+                  isDryRun
+                      ? "dry run: nothing was changed"
+                      : "start %s with '%s', then run 'trivet cluster add %s'"
+                          .formatted(old.name(), addressOptions(report), old.name())));
+    }
+  }
+
+  private interface Preparation<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> T prepare(Preparation<T> preparation) throws IOException {
     try {
-      return Recovery.prepare(data, revisionBump, this::moved);
+      return preparation.run();
     } catch (AccessDeniedException e) {
       throw new CommandFailure(
           Errors.errorOf(e), "run this command as the user who owns the directory");

@@ -24,6 +24,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.keys.KeyCommands;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -76,19 +77,23 @@ public final class Recovery implements AutoCloseable {
     this.directory = lock.path();
     this.former = former;
     Member old = former.self();
-    Member self =
-        new Member(
-            old.name(),
-            newId(),
-            addresses.raft(),
-            addresses.peer(),
-            addresses.client(),
-            Member.Role.VOTER);
+    Member self = successor(old, addresses);
     this.next = new Identity(self, newId(), List.of(self), true);
     this.staged = StagedParts.directory(directory, next.clusterId());
     report.setMember(old.name()).setFormerClusterId(former.clusterId());
     report.setRaftAddress(addresses.raft()).setPeerAddress(addresses.peer());
     report.setClientAddress(addresses.client());
+  }
+
+  /** A new incarnation of a member. */
+  static Member successor(Member old, Addresses addresses) {
+    return new Member(
+        old.name(),
+        newId(),
+        addresses.raft(),
+        addresses.peer(),
+        addresses.client(),
+        Member.Role.VOTER);
   }
 
   private static String newId() {
@@ -158,7 +163,7 @@ public final class Recovery implements AutoCloseable {
   private void stage(long revisionBump) throws IOException {
     StagedParts.settle(directory, former.clusterId());
     Files.createDirectories(staged);
-    requireSameOwner();
+    requireSameOwner(directory, staged);
     OfflineLog log = new OfflineLog(directory, former.clusterId());
     Path parent = Files.exists(directory.resolve(StagedParts.EXTENTS)) ? directory : staged;
     try (LocalExtents extents = LocalExtents.open(parent.resolve(StagedParts.EXTENTS));
@@ -178,9 +183,9 @@ public final class Recovery implements AutoCloseable {
   }
 
   /** The node could not write files that root has created for it. */
-  private void requireSameOwner() throws IOException {
+  static void requireSameOwner(Path directory, Path created) throws IOException {
     UserPrincipal owner = Files.getOwner(directory.resolve(IdentityFile.NAME));
-    if (!owner.equals(Files.getOwner(staged))) {
+    if (!owner.equals(Files.getOwner(created))) {
       throw ErrorCode.DATA_FOREIGN.exception(
           "the files in %s belong to user %s: run this command as that user"
               .formatted(directory, owner.getName()));
@@ -318,6 +323,11 @@ public final class Recovery implements AutoCloseable {
 
   private void findMissing(Store store, LocalExtents extents) {
     try (ReadView view = store.view()) {
+      report.setHasLayout(Layout.exists(view));
+      if (report.getHasLayout()) {
+        report.addWarnings(
+            "the extents are spread over the members, so others may have the missing ones. Do not empty their data directories: prepare each with 'trivet cluster recover --rejoin'");
+      }
       List<ExtentId> page = ObjectQueries.referencedExtents(view, null, PAGE);
       while (!page.isEmpty()) {
         long missing = page.stream().filter(id -> !extents.isHere(id)).count();
@@ -333,7 +343,7 @@ public final class Recovery implements AutoCloseable {
   private void noteLost(AffectedData.Builder data) {
     report.setAffectedTotal(report.getAffectedTotal() + 1);
     if (report.getAffectedCount() < MAX_AFFECTED) {
-      report.addAffected(data.setIsLost(true));
+      report.addAffected(data.setIsLost(!report.getHasLayout()));
     }
   }
 
