@@ -35,6 +35,11 @@ public record ExtentSlice(long offset, int length, long idHigh, long idLow, int 
     out.putLong(offset).putInt(length).putLong(idHigh).putLong(idLow).putInt(extentOffset);
   }
 
+  /** Of its extent. */
+  public int partition() {
+    return (int) (idHigh >>> 56);
+  }
+
   public long end() {
     return offset + length;
   }

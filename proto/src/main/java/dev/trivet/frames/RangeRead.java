@@ -24,6 +24,9 @@ public record RangeRead(
   /** Followed by {@link ExtentSlice}s that cover the range. The response is their bytes. */
   public static final int READ_EXTENTS = 6;
 
+  /** Has no payload. The response is a {@code HolderMap}. */
+  public static final int READ_HOLDERS = 7;
+
   /** The most that one request reads. */
   public static final int MAX_BYTES = 1 << 20;
 

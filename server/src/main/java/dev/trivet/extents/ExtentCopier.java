@@ -112,7 +112,7 @@ public final class ExtentCopier {
     long before;
     do {
       before = writer.size();
-      hasAllAnswered = true;
+      hasAllAnswered = !placement.awaitsHolderOf(id);
       failures.clear();
       for (Source source : sources) {
         try {

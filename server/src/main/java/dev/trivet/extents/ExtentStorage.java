@@ -3,6 +3,7 @@ package dev.trivet.extents;
 import com.google.protobuf.ByteString;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.Extent;
+import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -92,6 +93,11 @@ public interface ExtentStorage {
    * that no command refers to them or ever will. The sweeper finds the copies that this misses.
    */
   void discard(List<ExtentId> ids);
+
+  /** Which members hold which partitions; empty without a layout. */
+  default HolderMap holderMap() {
+    return HolderMap.getDefaultInstance();
+  }
 
   /** Selects the extents that this node holds by the current layout; all if there is none. */
   default Predicate<ExtentId> share() {

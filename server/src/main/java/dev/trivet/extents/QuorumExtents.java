@@ -11,6 +11,7 @@ import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.blobs.Upload;
+import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentsGrpc;
@@ -212,6 +213,9 @@ public final class QuorumExtents implements ExtentStorage {
     } catch (ConsumerFailed e) {
       throw e.failure;
     }
+    if (placement.awaitsHolderOf(id)) {
+      failures.add(new Failure("a holder has not rejoined the cluster", false));
+    }
     // An extent without references was freed during the read, and a retry finds its successor.
     if (failures.stream().allMatch(Failure::lacksCopy) && missing.referencedSize(id) != null) {
       throw ErrorCode.DATA_LOST.exception(
@@ -261,7 +265,12 @@ public final class QuorumExtents implements ExtentStorage {
 
   @Override
   public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
-    return new ExtentLocator(local, network).sizes(ids);
+    Map<ExtentId, Long> sizes = new ExtentLocator(local, network).sizes(ids);
+    if (ids.stream().anyMatch(id -> !sizes.containsKey(id) && placement.awaitsHolderOf(id))) {
+      throw ErrorCode.UNREACHABLE.exception(
+          "no member stores an extent, and one of its holders has not rejoined the cluster");
+    }
+    return sizes;
   }
 
   @Override
@@ -302,6 +311,11 @@ public final class QuorumExtents implements ExtentStorage {
   public Predicate<ExtentId> share() {
     BitSet held = placement.heldPartitions();
     return id -> held.get(id.partition());
+  }
+
+  @Override
+  public HolderMap holderMap() {
+    return placement.holderMap();
   }
 
   @Override

@@ -172,6 +172,18 @@ final class SpreadExtentsTest {
   }
 
   @Test
+  void anExtentIsNotLostWhileItsHolderMayRejoin() {
+    store(ID);
+    change(LayoutCommand.newBuilder().setUpdateMember(member(4)));
+    move("n0", 4, ID);
+    assertThatThrownBy(() -> read(1, ID)).hasMessageContaining("has not rejoined");
+
+    change(LayoutCommand.newBuilder().setUpdateMember(member(4).setIsAway(true)));
+
+    assertThatThrownBy(() -> read(1, ID)).hasMessageContaining("the data is lost");
+  }
+
+  @Test
   void aFormerHolderUnlinksOnlyWhatAllHoldersHave() throws Exception {
     ExtentId scarce = new ExtentId(ID.high(), 2);
     ExtentId staged = new ExtentId(ID.high(), 3);

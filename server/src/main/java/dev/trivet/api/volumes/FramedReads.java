@@ -71,6 +71,12 @@ public final class FramedReads {
     router.register(RangeRead.READ_MAP, handler(this::readMap, metrics.frames("read_map")));
     router.register(
         RangeRead.READ_EXTENTS, handler(this::readExtents, metrics.frames("read_extents")));
+    router.register(
+        RangeRead.READ_HOLDERS,
+        call -> {
+          call.caller().requireUser();
+          return ByteBuffer.wrap(extents.holderMap().toByteArray());
+        });
   }
 
   private FrameHandler handler(Read read, FrameMetrics metrics) {
@@ -180,10 +186,11 @@ public final class FramedReads {
     }
   }
 
+  /** With a layout, this includes the extents on other members, which this node can forward. */
   private boolean isReadable(ExtentId id, SessionRecord session) {
     return !session.getIsReadOnly()
         && session.getSnapshotGeneration() == 0
-        && extents.isHere(id)
+        && (extents.isHere(id) || extents.spreadRoom() != null)
         && volumeOf(id) == session.getVolumeId();
   }
 

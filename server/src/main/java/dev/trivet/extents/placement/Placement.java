@@ -1,7 +1,9 @@
 package dev.trivet.extents.placement;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -176,12 +179,30 @@ public final class Placement {
    * The numbers of the partitions that this node holds, without those that it is still receiving.
    */
   public BitSet heldPartitions() {
-    Layout layout = layout();
+    return heldBy(network.self(), layout());
+  }
+
+  /** For clients; empty without a layout. Does not read the store. */
+  public HolderMap holderMap() {
+    Layout layout = latest;
+    HolderMap.Builder map = HolderMap.newBuilder();
+    if (layout != null) {
+      for (Member member :
+          Stream.concat(Stream.of(network.self()), reachable().stream()).toList()) {
+        map.addMembersBuilder()
+            .setIncarnation(member.incarnation())
+            .setClientAddress(member.clientAddress())
+            .setPartitions(ByteString.copyFrom(heldBy(member, layout).toByteArray()));
+      }
+    }
+    return map.build();
+  }
+
+  private static BitSet heldBy(Member member, @Nullable Layout layout) {
     BitSet held = new BitSet();
     for (int number = 0; number < Layout.PARTITIONS; number++) {
       held.set(
-          number,
-          layout == null || layout.partition(number).holders().contains(network.self().name()));
+          number, layout == null || layout.partition(number).holders().contains(member.name()));
     }
     return held;
   }
@@ -192,6 +213,29 @@ public final class Placement {
     return layout == null || layout.partition(id.partition()).isStoredBy(network.self().name());
   }
 
+  /**
+   * Whether one of an extent's holders is not a member but may still rejoin with its copy, as after
+   * a recovery. The extent is not lost then.
+   */
+  public boolean awaitsHolderOf(ExtentId id) {
+    Layout layout = latest;
+    if (layout == null) {
+      return false;
+    }
+    Partition partition = layout.partition(id.partition());
+    return layout.members().stream()
+        .anyMatch(
+            each ->
+                partition.isStoredBy(each.getName())
+                    && !each.getIsAway()
+                    && !isMember(each.getName()));
+  }
+
+  private boolean isMember(String name) {
+    return network.self().name().equals(name)
+        || network.others().stream().anyMatch(other -> other.name().equals(name));
+  }
+
   /** The names of the holders that are not members now. */
   public List<String> absentHolders() {
     Layout layout = layout();
@@ -199,8 +243,7 @@ public final class Placement {
     if (layout != null) {
       layout.partitions().forEach(partition -> names.addAll(partition.holders()));
     }
-    names.remove(network.self().name());
-    network.others().forEach(member -> names.remove(member.name()));
+    names.removeIf(this::isMember);
     return List.copyOf(names);
   }
 

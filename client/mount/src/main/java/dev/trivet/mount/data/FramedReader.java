@@ -69,13 +69,48 @@ final class FramedReader {
     RangeRead range = range(inode, offset, target.remaining());
     if (!slices.isEmpty()) {
       try {
-        return calls.call(RangeRead.READ_EXTENTS, range.encode(slices), target);
+        return readFromHolders(range, slices, target);
       } catch (TrivetException _) {
         // Usually the cleaner has moved the bytes. Any other error recurs below.
         cache.forget(file(inode), offset, end);
       }
     }
     return calls.call(RangeRead.READ_FILE, range.encode(List.of()), target);
+  }
+
+  /** Makes one request to each node that is needed. Without a layout, that is only the nearest. */
+  private int readFromHolders(RangeRead range, List<ExtentSlice> slices, ByteBuffer target) {
+    Map<String, List<ExtentSlice>> byHolder = new HashMap<>();
+    for (ExtentSlice slice : slices) {
+      byHolder
+          .computeIfAbsent(calls.holderOf(slice.partition()), _ -> new ArrayList<>())
+          .add(slice);
+    }
+    if (byHolder.size() == 1) {
+      return calls.call(
+          byHolder.keySet().iterator().next(),
+          RangeRead.READ_EXTENTS,
+          range.encode(slices),
+          target);
+    }
+    for (Map.Entry<String, List<ExtentSlice>> part : byHolder.entrySet()) {
+      int length = part.getValue().stream().mapToInt(ExtentSlice::length).sum();
+      ByteBuffer request = range(range.inode(), range.offset(), length).encode(part.getValue());
+      ByteBuffer joined = ByteBuffer.allocate(length);
+      if (calls.call(part.getKey(), RangeRead.READ_EXTENTS, request, joined) != length) {
+        return NearestCalls.UNSERVED;
+      }
+      int at = 0;
+      for (ExtentSlice slice : part.getValue()) {
+        target.put(
+            target.position() + (int) (slice.offset() - range.offset()),
+            joined,
+            at,
+            slice.length());
+        at += slice.length();
+      }
+    }
+    return range.length();
   }
 
   private SliceCache.@Nullable Loaded load(long inode, long start) {

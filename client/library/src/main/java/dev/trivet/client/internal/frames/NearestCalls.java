@@ -5,8 +5,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Deque;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,15 +15,16 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends idempotent requests to the nearest working node, over connections that all threads of a
- * client share. A node that fails is avoided until it accepts a connection in the background.
- * Thread-safe.
+ * Sends idempotent requests to the nearest working node or to a partition's holder, over
+ * connections that all threads of a client share. A node that fails is avoided until it accepts a
+ * connection in the background. Thread-safe.
  */
 public final class NearestCalls {
   /** No node served the request. */
   public static final int UNSERVED = -1;
 
   private static final int MAX_CONNECTIONS = 32;
+  private static final int MAX_IDLE = 2 * MAX_CONNECTIONS;
   private static final int MAX_NODES_PER_CALL = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration AVOID_UNREACHABLE = Duration.ofSeconds(3);
@@ -42,10 +43,11 @@ public final class NearestCalls {
 
   private final FrameClient client;
   private final NearestNode routing;
+  private final HolderRoutes holders;
   private final Semaphore permits = new Semaphore(MAX_CONNECTIONS);
 
   /** The most recently used comes first, since its thread on the node has the warmest caches. */
-  private final Deque<FrameConnection> idle = new ConcurrentLinkedDeque<>();
+  private final ConcurrentLinkedDeque<FrameConnection> idle = new ConcurrentLinkedDeque<>();
 
   /** When to probe each avoided endpoint. */
   private final Map<String, Long> avoided = new ConcurrentHashMap<>();
@@ -53,6 +55,21 @@ public final class NearestCalls {
   NearestCalls(FrameClient client, NearestNode routing) {
     this.client = client;
     this.routing = routing;
+    this.holders = new HolderRoutes(client);
+  }
+
+  /**
+   * The endpoint of a working holder of a partition; empty if the nearest node is one, or none is
+   * known. Does not block.
+   */
+  public String holderOf(int partition) {
+    String nearest = choose();
+    List<String> all = nearest == null ? List.of() : holders.holders(partition, nearest);
+    if (all.isEmpty() || all.contains(nearest)) {
+      return "";
+    }
+    List<String> usable = all.stream().filter(this::isUsable).toList();
+    return usable.isEmpty() ? "" : usable.get(partition % usable.size());
   }
 
   /**
@@ -62,13 +79,22 @@ public final class NearestCalls {
    * @throws TrivetException the node's rejection
    */
   public int call(int type, ByteBuffer request, ByteBuffer target) {
+    return call("", type, request, target);
+  }
+
+  /**
+   * The same, but tries a holder first.
+   *
+   * @param holder from {@link #holderOf}
+   */
+  public int call(String holder, int type, ByteBuffer request, ByteBuffer target) {
     if (!permits.tryAcquire()) {
       return UNSERVED;
     }
     try {
       int length = UNSERVED;
       for (int i = 0; i < MAX_NODES_PER_CALL && length == UNSERVED; i++) {
-        String endpoint = choose();
+        String endpoint = i == 0 && !holder.isEmpty() ? holder : choose();
         if (endpoint == null || Thread.currentThread().isInterrupted()) {
           break;
         }
@@ -113,11 +139,18 @@ public final class NearestCalls {
   }
 
   private @Nullable FrameConnection takeIdle(String endpoint) {
-    FrameConnection connection;
-    while ((connection = idle.poll()) != null && !connection.endpoint().equals(endpoint)) {
-      connection.close();
+    for (FrameConnection connection : idle) {
+      if (connection.endpoint().equals(endpoint) && idle.remove(connection)) {
+        return connection;
+      }
     }
-    return connection;
+    // Connections to other nodes are only worth their threads while reads go to holders.
+    int kept = holders.isEmpty() ? 0 : MAX_IDLE;
+    FrameConnection oldest;
+    while (idle.size() > kept && (oldest = idle.pollLast()) != null) {
+      oldest.close();
+    }
+    return null;
   }
 
   private @Nullable FrameConnection connect(String endpoint) {
