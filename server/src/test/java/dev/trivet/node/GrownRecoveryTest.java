@@ -52,7 +52,7 @@ final class GrownRecoveryTest {
                       == 4);
       patiently()
           .until(
-              () -> admin.clusterStatus(ClusterStatusRequest.getDefaultInstance()).getLayout(),
+              () -> admin.status(ClusterStatusRequest.getDefaultInstance()).getLayout(),
               layout -> layout.getMembersCount() == 4 && layout.getMovesLeft() == 0);
       patiently().until(() -> extentFiles() == 3L * BLOBS.size());
       cluster.loseDisk("n2");

@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +72,9 @@ final class ScrubPass {
   }
 
   void run() throws InterruptedException {
-    scan(this::checkMetadata);
+    // Read first: opening a second view could wait for a snapshot that waits for the first.
+    Predicate<ExtentId> share = extents.share();
+    scan(rows -> checkMetadata(rows, share));
     checkExtents();
     awaitRepairs();
     if (!bad.isEmpty()) {
@@ -89,7 +92,7 @@ final class ScrubPass {
     published = report.build();
   }
 
-  private void checkMetadata(Rows rows) {
+  private void checkMetadata(Rows rows, Predicate<ExtentId> share) {
     if (!ReadView.matchesStateHash(rows)) {
       problem("the store's rows do not match its state hash");
     }
@@ -102,8 +105,7 @@ final class ScrubPass {
     }
     List<ExtentId> page = ObjectQueries.referencedExtents(rows, null, PAGE);
     while (!page.isEmpty()) {
-      report.setTotalExtents(
-          report.getTotalExtents() + page.stream().filter(extents.share()).count());
+      report.setTotalExtents(report.getTotalExtents() + page.stream().filter(share).count());
       page = ObjectQueries.referencedExtents(rows, page.getLast(), PAGE);
     }
   }
