@@ -179,6 +179,8 @@ final class OutputFormsIT {
           Use.of("cluster events", "", "n1 started\n(.+\n)*"),
           Use.of("cluster members", "", "n1\n"),
           Use.refused("cluster add", "nobody", 3),
+          Use.refused("cluster drain", "n1", 2),
+          Use.of("cluster zone", "n1 rack-a", "n1\n"),
           Use.of("cluster promote", "n1", "n1\n"),
           Use.refused("cluster remove", "nobody", 3),
           Use.of("cluster transfer-leader", "n1", "n1\n"),

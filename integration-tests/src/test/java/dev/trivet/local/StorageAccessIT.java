@@ -78,6 +78,9 @@ final class StorageAccessIT {
             "volume update secret --owner alice",
             "cluster set storage-access open",
             "cluster finalize-upgrade",
+            "cluster add --storage n1",
+            "cluster drain n1",
+            "cluster zone n1 rack-a",
             "role grant team read volume secret")) {
       assertThat(run("alice", command).code()).as(command).isEqualTo(NOT_ALLOWED);
     }
