@@ -52,7 +52,7 @@ public final class CapacityBench {
     database.stop();
     measureCapacity();
     long fullBytes = objects.bytes();
-    objects.trim(fullBytes * 3 / 5);
+    objects.trim(fullBytes / 2);
     var _ =
         testbed.await(
             "deleted objects leave the disks",

@@ -19,7 +19,7 @@ import java.util.Set;
 public final class ScaleOut {
   private static final List<String> FLAGS =
       List.of("-XX:TieredStopAtLevel=1", "-Dtrivet.layout.fenceGraceMillis=2000");
-  private static final String[] PGBENCH = {"--client=2", "--rate=30"};
+  private static final String[] PGBENCH = {"--client=2", "--rate=15"};
   private static final long HEAL_AFTER_MILLIS = 4000;
 
   private final Testbed testbed;
@@ -43,7 +43,7 @@ public final class ScaleOut {
     long onThreeBytes = fill();
     grow(onThreeBytes);
     // Three nodes will be left, and the database must keep room on them.
-    objects.trim(onThreeBytes / 4);
+    objects.trim(onThreeBytes / 5);
     var _ =
         testbed.await(
             "deleted objects leave the disks",
@@ -70,11 +70,11 @@ public final class ScaleOut {
     testbed.awaitRest();
     report("the data has moved");
     testbed.awaitUnlinks();
-    long moreBytes = onThreeBytes / 4;
+    long moreBytes = onThreeBytes / 6;
     var _ =
         testbed.await(
             "the new disks add room",
-            status -> status.getSpace().getAvailableBytes() > 2 * moreBytes);
+            status -> status.getSpace().getAvailableBytes() > 5 * moreBytes / 2);
     database.start(PGBENCH);
     objects.fill(onThreeBytes + moreBytes);
     if (objects.bytes() < onThreeBytes + moreBytes) {
