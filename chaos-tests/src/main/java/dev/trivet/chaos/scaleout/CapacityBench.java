@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * that move and pgbench's throughput. Exits with 7 if data is lost; the figures are only printed.
  */
 public final class CapacityBench {
-  private static final Duration WARMUP = Duration.ofSeconds(25);
-  private static final Duration BASELINE = Duration.ofSeconds(15);
+  private static final Duration WARMUP = Duration.ofSeconds(15);
+  private static final Duration BASELINE = Duration.ofSeconds(10);
 
   private final Testbed testbed;
   private final Pgbench database;
@@ -44,7 +44,12 @@ public final class CapacityBench {
   }
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    Testbed.run(arguments, 6, List.of(), testbed -> new CapacityBench(testbed).run());
+    // With the default wait, a small move would be idle for much of the measured time.
+    Testbed.run(
+        arguments,
+        6,
+        List.of("-Dtrivet.layout.fenceGraceMillis=2000"),
+        testbed -> new CapacityBench(testbed).run());
   }
 
   private List<String> run() throws IOException, InterruptedException {
