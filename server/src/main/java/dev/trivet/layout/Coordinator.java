@@ -6,6 +6,7 @@ import dev.trivet.proto.layout.Move;
 import dev.trivet.proto.layout.Moves;
 import dev.trivet.proto.layout.UpdateMember;
 import dev.trivet.state.layout.Layout;
+import dev.trivet.state.layout.Partition;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -171,17 +172,18 @@ public final class Coordinator {
     if (!current.obsolete().isEmpty()) {
       return command.setCancelMoves(Moves.newBuilder().addAllMoves(current.obsolete())).build();
     }
-    if (current.moves().isEmpty()) {
-      return layout.head().getMovingSinceMillis() == 0 ? null : command.setSettle(true).build();
-    }
     if (current.moves().stream()
-        .allMatch(move -> layout.partition(move.getPartition()).isMoving())) {
-      return null;
+        .anyMatch(move -> !layout.partition(move.getPartition()).isMoving())) {
+      List<Move> moves = MoveAdmission.startable(current, seen.views, seen.sizes.get());
+      if (!moves.isEmpty()) {
+        return command.setBeginMoves(Moves.newBuilder().addAllMoves(moves)).build();
+      }
     }
-    List<Move> moves = MoveAdmission.startable(current, seen.views, seen.sizes.get());
-    return moves.isEmpty()
-        ? null
-        : command.setBeginMoves(Moves.newBuilder().addAllMoves(moves)).build();
+    // Also if the remaining moves are blocked, or the wait would distort their time estimate.
+    boolean isIdle = layout.partitions().stream().noneMatch(Partition::isMoving);
+    return isIdle && layout.head().getMovingSinceMillis() != 0
+        ? command.setSettle(true).build()
+        : null;
   }
 
   private static LayoutCommand command(UpdateMember.Builder update) {

@@ -143,7 +143,7 @@ final class LayoutDuty implements AutoCloseable {
     return switch (command.getKindCase()) {
       case BEGIN_MOVES -> "began " + command.getBeginMoves().getMovesCount() + " moves";
       case CANCEL_MOVES -> "cancelled " + command.getCancelMoves().getMovesCount() + " moves";
-      case SETTLE -> "all moves have finished";
+      case SETTLE -> "no move is running";
       default -> TextFormat.printer().emittingSingleLine(true).printToString(command).strip();
     };
   }

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.layout.ModelCluster.Bug;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@link ModelCluster}. {@code -Dtrivet.seed} repeats one run. */
+@Tag("slow")
 final class LayoutModelTest {
   private static final int SEEDS = Math.ceilDiv(Integer.getInteger("trivet.programs", 300), 10);
 

@@ -55,6 +55,10 @@ final class StorageMembers {
     Layout layout = currentLayout();
     boolean isWaiting = has(membership.waiting(), name);
     requireKnown(name, ErrorCode.NO_NEWCOMER);
+    LayoutMember known = layout == null ? null : layout.member(name);
+    if (!isWaiting && (known == null || !known.getIsDraining())) {
+      requireResponse(name);
+    }
     if (layout == null && has(membership.voters(), name)) {
       if (isWaiting) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -80,6 +84,16 @@ final class StorageMembers {
     }
     warnings.addAll(zoneWarnings());
     return warnings;
+  }
+
+  /** Its replacement may still be starting, and must not be reported as added. */
+  private void requireResponse(String name) {
+    if (reports
+        .of(membership.members().stream().filter(member -> member.name().equals(name)).toList())
+        .isEmpty()) {
+      throw ErrorCode.NO_NEWCOMER.exception(
+          name + " is a member, but it is unreachable, and no node is waiting to replace it");
+    }
   }
 
   private void label(AddStorageMemberRequest request) {
