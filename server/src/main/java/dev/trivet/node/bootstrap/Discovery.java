@@ -12,9 +12,14 @@ import dev.trivet.proto.peer.IntroduceRequest;
 import dev.trivet.proto.peer.IntroduceResponse;
 import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,26 +39,55 @@ final class Discovery implements AutoCloseable {
     this.self = self;
   }
 
-  /** The responses of the nodes that are up, by initial member. */
-  Map<InitialMember, IntroduceResponse> ask(Iterable<InitialMember> others) {
-    Map<InitialMember, IntroduceResponse> answers = new HashMap<>();
+  /**
+   * The responses of the nodes that are up. The members that those name are asked too, because the
+   * leader must hear of a node that wants to join, and may have been added after its list was
+   * written.
+   */
+  Map<InitialMember, IntroduceResponse> ask(List<InitialMember> others)
+      throws InterruptedException {
     refusal = "";
+    Map<InitialMember, IntroduceResponse> answers = introduce(others);
+    Set<String> asked = new HashSet<>(Set.of(self.peerAddress()));
+    others.forEach(other -> asked.add(other.addresses().peer()));
+    List<InitialMember> further = new ArrayList<>();
+    for (IntroduceResponse answer : answers.values()) {
+      for (Member member : MemberForms.readAll(answer.getMembersList())) {
+        if (!answer.getClusterId().isEmpty()
+            && !member.name().equals(self.name())
+            && asked.add(member.peerAddress())) {
+          further.add(
+              new InitialMember(
+                  member.name(),
+                  new InitialMember.Addresses(
+                      member.raftAddress(), member.peerAddress(), member.clientAddress())));
+        }
+      }
+    }
+    answers.putAll(introduce(further));
+    return answers;
+  }
+
+  private Map<InitialMember, IntroduceResponse> introduce(List<InitialMember> others)
+      throws InterruptedException {
+    Map<InitialMember, IntroduceResponse> answers = new HashMap<>();
     IntroduceRequest request =
         IntroduceRequest.newBuilder()
             .setSelf(MemberForms.write(self))
             .setMaxFeatureLevel(FeatureLevel.HIGHEST)
             .build();
+    List<Future<IntroduceResponse>> calls = new ArrayList<>();
     for (InitialMember other : others) {
-      ManagedChannel channel =
-          channels.computeIfAbsent(
-              other, unknown -> PeerChannels.open(trust, unknown.addresses().peer()));
+      calls.add(
+          FoundingGrpc.newFutureStub(channel(other))
+              .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+              .introduce(request));
+    }
+    for (int i = 0; i < others.size(); i++) {
+      InitialMember other = others.get(i);
       try {
-        answers.put(
-            other,
-            FoundingGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-                .introduce(request));
-      } catch (StatusRuntimeException e) {
+        answers.put(other, calls.get(i).get());
+      } catch (ExecutionException e) {
         LOG.debug(
             getMarker("Introductions.does-not-answer-yet"),
             "{} does not answer yet",
@@ -64,10 +98,14 @@ final class Discovery implements AutoCloseable {
           refusal = other.name() + " refuses this node: " + there.getMessage();
         }
         // The next round is the backoff.
-        channel.resetConnectBackoff();
+        channel(other).resetConnectBackoff();
       }
     }
     return answers;
+  }
+
+  private ManagedChannel channel(InitialMember other) {
+    return channels.computeIfAbsent(other, _ -> PeerChannels.open(trust, other.addresses().peer()));
   }
 
   /** The error of a node that rejected this one in the last round; empty if none did. */
