@@ -16,15 +16,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Describes the shares and the moves for the cluster's status, on any node. Thread-safe. */
 public final class LayoutProgress {
-  private final Supplier<PartitionSizes> sampled;
+  private final Function<Rows, PartitionSizes> sampled;
   private volatile @Nullable Plan cached;
 
-  public LayoutProgress(Supplier<PartitionSizes> sampled) {
+  public LayoutProgress(Function<Rows, PartitionSizes> sampled) {
     this.sampled = sampled;
   }
 
@@ -37,7 +37,7 @@ public final class LayoutProgress {
     }
     Plan plan = Planner.plan(layout, last);
     cached = plan;
-    PartitionSizes sizes = sampled.get();
+    PartitionSizes sizes = sampled.apply(rows);
     int running = (int) layout.partitions().stream().filter(Partition::isMoving).count();
     int left = Math.max(running, plan.moves().size());
     String blocked = blockedReason(plan, views, sizes);

@@ -1,6 +1,7 @@
 package dev.trivet.layout;
 
 import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -28,12 +29,17 @@ public final class SizeCache implements Supplier<PartitionSizes> {
   }
 
   @Override
-  public synchronized PartitionSizes get() {
+  public PartitionSizes get() {
+    try (ReadView view = store.view()) {
+      return in(view);
+    }
+  }
+
+  /** For a caller with an open view. A second view would block the installation of a snapshot. */
+  public synchronized PartitionSizes in(Rows rows) {
     long began = nanoTime.getAsLong();
     if (sizes == null || began - expiresNanos >= 0) {
-      try (ReadView view = store.view()) {
-        sizes = PartitionSizes.in(view);
-      }
+      sizes = PartitionSizes.in(rows);
       expiresNanos = began + Math.min(MAX_AGE_NANOS, REUSE_FACTOR * (nanoTime.getAsLong() - began));
     }
     return sizes;

@@ -224,7 +224,7 @@ final class CoordinatorTest {
 
   private LayoutStatus status() {
     return machine.read(
-        rows -> Objects.requireNonNull(new LayoutProgress(() -> SIZES).status(rows, views())));
+        rows -> Objects.requireNonNull(new LayoutProgress(_ -> SIZES).status(rows, views())));
   }
 
   private List<Integer> held() {

@@ -155,7 +155,7 @@ final class ModelCluster {
   private void removeIfDrained(Node node) {
     LayoutStatus status =
         machine.<@Nullable LayoutStatus>read(
-            rows -> new LayoutProgress(() -> SIZES).status(rows, views()));
+            rows -> new LayoutProgress(_ -> SIZES).status(rows, views()));
     if (status != null
         && status.getMembersList().stream()
             .anyMatch(
@@ -333,7 +333,8 @@ final class ModelCluster {
     for (int round = 0; idle < 4; round++) {
       assertThat(round).as("rounds until the cluster is at rest").isLessThan(100);
       nowMillis += HEAL_AFTER_MILLIS;
-      idle = lead() || !proposals.isEmpty() ? 0 : idle + 1;
+      boolean isSweeping = nodes.stream().anyMatch(node -> !node.unlinking.isEmpty());
+      idle = lead() || !proposals.isEmpty() || isSweeping ? 0 : idle + 1;
       proposals.forEach(this::commit);
       proposals.clear();
       checkTwoCopies();

@@ -102,7 +102,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.copies = copies;
     this.journals = new BlockedJournals(log, store);
     this.storage = new StorageMembers(log, membership, store, reports, copies);
-    this.progress = new LayoutProgress(new SizeCache(store, System::nanoTime));
+    this.progress = new LayoutProgress(new SizeCache(store, System::nanoTime)::in);
     this.about = about;
   }
 
