@@ -7,6 +7,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -42,6 +43,13 @@ final class VolumeImportCommand implements Callable<Integer> {
       description = "Remove the first N names from each path, as tar does. A leading './' is one.")
   private int strippedComponents;
 
+  @Option(
+      names = "--owner",
+      paramLabel = "USER",
+      description =
+          "Afterwards give the volume to this user, such as the volume driver's. Needs the root role.")
+  private String owner = "";
+
   @Override
   public Integer call() throws IOException {
     if (!file.equals("-") && Files.isDirectory(Path.of(file))) {
@@ -51,15 +59,24 @@ final class VolumeImportCommand implements Callable<Integer> {
     }
     try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file));
         TrivetClient client = connection.connect()) {
-      VolumeExportCommand.print(
-          "imported",
+      // Checked first, because an import can take hours.
+      if (!owner.isEmpty() && !client.access().users().contains(owner)) {
+        throw ErrorCode.USER_NOT_FOUND.exception("--owner names the unknown user '" + owner + "'");
+      }
+      var totals =
           VolumeImport.read(
               client,
               volume,
               in,
               strippedComponents,
-              warning -> output.hint("warning: " + warning)),
-          output);
+              warning -> output.hint("warning: " + warning));
+      if (!owner.isEmpty()) {
+        var _ =
+            client
+                .volumes()
+                .update(UpdateVolume.newBuilder().setName(volume).setOwner(owner).build());
+      }
+      VolumeExportCommand.print("imported", totals, output);
       return 0;
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.VOLUME_EXISTS
