@@ -50,14 +50,16 @@ public final class CertificateRotation {
             .change(
                 "restart all nodes at once, because their certificate has expired",
                 () ->
-                    Deployment.NUMBERS.forEach(
-                        number ->
-                            session
-                                .swarm()
-                                .update(Deployment.serviceName(number), secrets.using(pair))));
-        Deployment.NUMBERS.forEach(nodes::awaitRunning);
+                    deployment
+                        .numbers()
+                        .forEach(
+                            number ->
+                                session
+                                    .swarm()
+                                    .update(Deployment.serviceName(number), secrets.using(pair))));
+        deployment.numbers().forEach(nodes::awaitRunning);
         nodes.awaitLogin();
-        nodes.awaitHealthy(Deployment.NUMBERS);
+        nodes.awaitHealthy(deployment.numbers());
       } else {
         nodes.awaitLogin();
         secrets.store(pair, () -> issued);

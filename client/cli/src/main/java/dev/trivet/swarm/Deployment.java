@@ -25,7 +25,15 @@ record Deployment(
     @Nullable Service agent,
     Set<String> secrets) {
   static final Deployment EMPTY = new Deployment(List.of(), Map.of(), null, Set.of());
+
+  /**
+   * The nodes of the stack file, which clients use as endpoints. Added nodes have higher numbers.
+   */
   static final List<Integer> NUMBERS = List.of(1, 2, 3);
+
+  /** The pattern of any node's number. */
+  static final String NUMBER = "[1-9]\\d{0,2}";
+
   static final String STACK = "trivet";
   static final String DRIVER_STACK = "trivet-driver";
   static final String AGENT = DRIVER_STACK + "_agent";
@@ -34,6 +42,13 @@ record Deployment(
   static final String LABEL = "trivet";
 
   static final String DRIVER = "trivet";
+
+  /**
+   * The server label with an added node's address, by which an installation after an uninstallation
+   * finds it.
+   */
+  static final String ADDRESS_LABEL = "trivet.address";
+
   static final int CLIENT_PORT = 2379;
   static final int S3_PORT = 9000;
   static final List<Integer> PORTS = List.of(CLIENT_PORT, 2380, 2381, S3_PORT);
@@ -47,12 +62,13 @@ record Deployment(
     Map<String, Service> services =
         swarm.services().stream().collect(Collectors.toMap(Service::name, service -> service));
     Map<Integer, Service> nodes = new TreeMap<>();
-    for (int number : NUMBERS) {
-      Service service = services.get(serviceName(number));
-      if (service != null) {
-        nodes.put(number, service);
-      }
-    }
+    String prefix = STACK + "_node-";
+    services.forEach(
+        (name, service) -> {
+          if (name.matches(prefix + NUMBER)) {
+            nodes.put(Integer.parseInt(name.substring(prefix.length())), service);
+          }
+        });
     return new Deployment(swarm.nodes(), nodes, services.get(AGENT), swarm.secrets().keySet());
   }
 
@@ -65,10 +81,10 @@ record Deployment(
   static Deployment require(Session session) {
     session.requireManager();
     Deployment deployment = read(session.swarm());
-    if (deployment.nodes.size() < NUMBERS.size()) {
+    if (!deployment.hasFirstNodes()) {
       throw ErrorCode.CHECK_FAILED.exception(
           "this swarm has %d of Trivet's 3 node services; run 'trivet swarm install'"
-              .formatted(deployment.nodes.size()));
+              .formatted(NUMBERS.stream().filter(deployment.nodes::containsKey).count()));
     }
     return deployment;
   }
@@ -89,6 +105,27 @@ record Deployment(
     return hosts.stream().map(host -> host + ":" + CLIENT_PORT).collect(Collectors.joining(","));
   }
 
+  boolean hasFirstNodes() {
+    return nodes.keySet().containsAll(NUMBERS);
+  }
+
+  /** The numbers of all nodes that have a service, in order. */
+  List<Integer> numbers() {
+    return nodes.keySet().stream().sorted().toList();
+  }
+
+  /** The address of each added node that has a labelled server but no service, by number. */
+  Map<Integer, String> uninstalledNodes() {
+    Map<Integer, String> found = new TreeMap<>();
+    for (SwarmNode server : servers) {
+      if (server.label(LABEL).matches(NUMBER) && !server.label(ADDRESS_LABEL).isEmpty()) {
+        found.put(Integer.parseInt(server.label(LABEL)), server.label(ADDRESS_LABEL));
+      }
+    }
+    found.keySet().removeIf(number -> NUMBERS.contains(number) || nodes.containsKey(number));
+    return found;
+  }
+
   Service node(int number) {
     return Objects.requireNonNull(nodes.get(number));
   }
@@ -103,7 +140,7 @@ record Deployment(
   }
 
   List<String> hosts() {
-    return nodes.keySet().stream().sorted().map(this::host).toList();
+    return numbers().stream().map(this::host).toList();
   }
 
   /** Without a node, and without its server if that is down. */

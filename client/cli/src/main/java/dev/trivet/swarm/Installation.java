@@ -170,7 +170,11 @@ public final class Installation {
     secrets.ensure(Secrets.CA, existing, "the CA's certificate", () -> Pem.firstCertificate(ca));
     Secrets.Pair pair = Secrets.nextPair(existing);
     List<String> names =
-        Stream.of(hosts, Secrets.LOCAL_NAMES, request.certificateNames())
+        Stream.of(
+                hosts,
+                List.copyOf(before.uninstalledNodes().values()),
+                Secrets.LOCAL_NAMES,
+                request.certificateNames())
             .flatMap(List::stream)
             .toList();
     secrets.store(pair, () -> new CertificateAuthority(ca, ca).issue(names, Instant.now()));
@@ -179,7 +183,7 @@ public final class Installation {
   }
 
   private void describeRest(Deployment before, boolean isSecure) {
-    if (before.nodes().size() < Deployment.NUMBERS.size()) {
+    if (!before.hasFirstNodes()) {
       progress.say("would deploy the nodes as the stack " + Deployment.STACK);
     }
     if (isSecure && before.nodes().isEmpty()) {
@@ -229,11 +233,28 @@ public final class Installation {
     boolean managesUsers = isSecure && !credentials.rootPassword().isEmpty();
 
     try (ClusterConnection cluster = new ClusterConnection(session, servers.hosts(), credentials)) {
-      if (before.nodes().size() < Deployment.NUMBERS.size()) {
+      if (!before.hasFirstNodes()) {
         progress.change(
             "deploy the nodes as the stack " + Deployment.STACK,
             () -> stacks.deployNodes(image, isSecure, variables));
       }
+      // Before the login, because they may have the votes.
+      before
+          .uninstalledNodes()
+          .forEach(
+              (number, host) ->
+                  NodeAddition.deploy(
+                      session,
+                      number,
+                      host,
+                      image,
+                      isSecure
+                          ? new Secrets(session)
+                              .using(
+                                  new Secrets.Pair(
+                                      certificates.getFirst(),
+                                      variables.getOrDefault(StackVariables.KEY, "")))
+                          : _ -> {}));
       Nodes nodes = new Nodes(session, cluster);
       progress.say("log in to the cluster");
       nodes.awaitFirstLogin();
@@ -283,8 +304,9 @@ public final class Installation {
         new Secrets(session).removeUnusedCertificates(); // Those of an interrupted run.
       }
       new HostPrograms(session, image).installWrapper();
-      Deployment.NUMBERS.forEach(nodes::awaitRunning);
-      nodes.awaitHealthy(Deployment.NUMBERS);
+      List<Integer> numbers = Deployment.read(session.swarm()).numbers();
+      numbers.forEach(nodes::awaitRunning);
+      nodes.awaitHealthy(numbers);
       progress.say("the cluster is healthy");
       new Drivers(session).await(servers::isChecked);
       servers.warnAboutNetwork(); // Again, because the first warnings have scrolled away.

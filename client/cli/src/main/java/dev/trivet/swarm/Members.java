@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Decides from the cluster's status whether it can spare a node. */
@@ -31,17 +32,31 @@ final class Members {
 
   /**
    * Returns what keeps these nodes from carrying the cluster alone: each must be a reachable voter
-   * that has applied the index and holds every extent.
+   * that has applied the index and holds its extents. With a layout, the leader decides who votes,
+   * so a learner counts too.
    */
   static List<String> problems(
       ClusterStatusResponse status, Collection<Integer> numbers, long index) {
     List<String> problems = new ArrayList<>();
     ClusterStatusResponse.Builder selected = status.toBuilder().clearMembers();
+    if (status.hasLayout()) {
+      List<String> names = numbers.stream().map(Deployment::memberName).toList();
+      selected
+          .getLayoutBuilder()
+          .clearMembers()
+          .addAllMembers(
+              status.getLayout().getMembersList().stream()
+                  .filter(share -> names.contains(share.getMember().getName()))
+                  .toList());
+    }
+    Set<String> roles = status.hasLayout() ? Set.of("VOTER", "LEARNER") : Set.of("VOTER");
     for (int number : numbers) {
       Optional<MemberStatus> member = find(status, number);
       member.ifPresent(selected::addMembers);
-      if (member.filter(found -> found.getRole().equals("VOTER")).isEmpty()) {
-        problems.add(Deployment.memberName(number) + " is not a voter");
+      if (member.filter(found -> roles.contains(found.getRole())).isEmpty()) {
+        problems.add(
+            Deployment.memberName(number)
+                + (status.hasLayout() ? " is not a member" : " is not a voter"));
       } else if (isWaiting(status, number)) {
         problems.add(Deployment.memberName(number) + " has lost its data and is waiting to join");
       }

@@ -77,13 +77,17 @@ final class Nodes {
             });
   }
 
-  static List<Integer> allBut(int number) {
-    return Deployment.NUMBERS.stream().filter(other -> other != number).toList();
+  private List<Integer> all() {
+    return Deployment.read(session.swarm()).numbers();
+  }
+
+  private List<Integer> allBut(int number) {
+    return all().stream().filter(other -> other != number).toList();
   }
 
   /**
    * Changes each node's service, and stops at the first node that does not come back. A node
-   * restarts only while the other two hold all data.
+   * restarts only while all others hold their data.
    *
    * @param description completes "restart n1 ..."
    */
@@ -105,14 +109,14 @@ final class Nodes {
                 () -> session.swarm().update(name, change));
       }
       session.progress().await(Deployment.memberName(number) + " runs", running);
-      awaitHealthy(Deployment.NUMBERS);
+      awaitHealthy(all());
     }
   }
 
   /** A node that is down goes first, because the change may repair it, and the leader goes last. */
   private List<Integer> order() {
     ClusterStatusResponse status = cluster.status();
-    return Deployment.NUMBERS.stream()
+    return all().stream()
         .sorted(
             Comparator.comparing(
                     (Integer number) ->

@@ -32,7 +32,7 @@ final class Placement {
         throw ErrorCode.CHECK_FAILED.exception(
             "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
       }
-      if ((node == null || !node.label(Deployment.LABEL).matches("[123]"))
+      if ((node == null || !node.label(Deployment.LABEL).matches(Deployment.NUMBER))
           && free.stream().noneMatch(other -> isSame(other, server))) {
         free.add(server);
       }

@@ -66,7 +66,7 @@ public final class Removal {
     String commands =
         "docker rm -fv " + DRIVER_CONTAINER + "; docker plugin rm -f " + KEEPER_PLUGIN;
     String label = node.label(Deployment.LABEL);
-    return deletesData && label.matches("[123]")
+    return deletesData && label.matches(Deployment.NUMBER)
         ? commands + "; docker volume rm " + Deployment.volumeName(Integer.parseInt(label))
         : commands;
   }
@@ -166,7 +166,7 @@ public final class Removal {
           for (Json volume :
               daemon.get("/volumes?" + Daemon.filter("driver", "local")).list("Volumes")) {
             String name = volume.text("Name");
-            if (Deployment.NUMBERS.stream().map(Deployment::volumeName).anyMatch(name::equals)) {
+            if (name.matches(Deployment.STACK + "_data-" + Deployment.NUMBER)) {
               progress.change(
                   "delete the volume " + name + " on " + server,
                   () -> daemon.delete("/volumes/" + name));
@@ -182,6 +182,8 @@ public final class Removal {
             progress.change(
                 "delete the secret " + name, () -> session.manager().delete("/secrets/" + name)));
     SwarmSetup setup = new SwarmSetup(session);
-    Deployment.NUMBERS.forEach(number -> deployment.labelled(number).forEach(setup::unlabel));
+    deployment.servers().stream()
+        .filter(server -> server.label(Deployment.LABEL).matches(Deployment.NUMBER))
+        .forEach(setup::unlabel);
   }
 }

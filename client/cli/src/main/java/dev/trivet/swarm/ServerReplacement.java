@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code trivet swarm replace-server}: starts a lost node on another server, or on the same one
- * with an empty disk, and copies the data to it. The other two nodes are not restarted.
+ * with an empty disk, and copies the data to it. The other nodes are not restarted.
  */
 public final class ServerReplacement {
   private final Session session;
@@ -34,13 +34,15 @@ public final class ServerReplacement {
   /**
    * Prepares the replacement.
    *
-   * @param node n1, n2 or n3
+   * @param node its name, such as n2
    */
   public ServerReplacement(Session session, String node) {
-    Matcher name = Pattern.compile("(?i)(?:n|(?:trivet_)?node-)?([123])").matcher(node.strip());
+    Matcher name =
+        Pattern.compile("(?i)(?:n|(?:trivet_)?node-)?(" + Deployment.NUMBER + ")")
+            .matcher(node.strip());
     if (!name.matches()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "'" + node + "' is not a node; write n1, n2 or n3");
+          "'" + node + "' is not a node; write its name, such as n2");
     }
     this.session = session;
     this.progress = session.progress();
@@ -57,6 +59,10 @@ public final class ServerReplacement {
    */
   public String run(String serverName, @Nullable Path caKey) {
     Deployment deployment = Deployment.require(session);
+    if (!deployment.nodes().containsKey(number)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "there is no node " + member + "; 'trivet swarm status' lists the nodes");
+    }
     HelperTask.removeAbandoned(session);
     Credentials credentials = Credentials.read(session, deployment);
     Server server =
@@ -64,13 +70,16 @@ public final class ServerReplacement {
             serverName.isBlank() ? deployment.host(number) : serverName.strip(),
             deployment.servers());
     requireFree(deployment, server);
-    List<String> hosts = new ArrayList<>(deployment.hosts());
-    hosts.set(number - 1, server.address());
-    List<String> others = Nodes.allBut(number).stream().map(deployment::host).toList();
+    List<String> hosts =
+        Deployment.NUMBERS.stream()
+            .map(each -> each == number ? server.address() : deployment.host(each))
+            .toList();
+    List<String> others = deployment.without(number).hosts();
+
     try (ClusterConnection cluster = new ClusterConnection(session, others, credentials)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
-      nodes.awaitHealthy(Nodes.allBut(number));
+      nodes.awaitHealthy(deployment.without(number).numbers());
       boolean isPlaced =
           deployment.host(number).equals(server.address())
               && deployment.labelled(number).stream()
@@ -81,7 +90,7 @@ public final class ServerReplacement {
           Members.find(status, number).filter(MemberStatus::getIsReachable).isPresent();
       if (isPlaced && !isWaiting && !isReachable) {
         // Its list of the other members is stale if they were replaced.
-        reconfigure(deployment, hosts, null).run();
+        reconfigure(deployment, server, hosts, null).run();
       } else if (!isPlaced) {
         if (isReachable && !isWaiting) {
           throw ErrorCode.CHECK_FAILED.exception(
@@ -90,11 +99,11 @@ public final class ServerReplacement {
         }
         place(deployment, credentials, server, hosts, caKey);
       }
-      addMember(cluster, nodes);
+      addMember(deployment, cluster, nodes);
     }
     new HostPrograms(session, Image.of(deployment.node(number))).installWrapper();
     if (deployment.agent() != null) {
-      updateDrivers(hosts);
+      updateDrivers(hosts, server);
     }
     new ClientConfiguration(session.options().clientDirectory())
         .replaceEndpoints(others.getFirst(), hosts);
@@ -103,7 +112,7 @@ public final class ServerReplacement {
 
   private void requireFree(Deployment deployment, Server server) {
     SwarmNode node = server.node();
-    for (int other : Nodes.allBut(number)) {
+    for (int other : deployment.without(number).numbers()) {
       if (deployment.host(other).equals(server.address())
           || (node != null && deployment.labelled(other).contains(node))) {
         throw ErrorCode.CHECK_FAILED.exception(
@@ -126,7 +135,7 @@ public final class ServerReplacement {
     CertificateAuthority.Issued issued = null;
     if (deployment.hasTls() && !deployment.host(number).equals(server.address())) {
       List<String> names =
-          Stream.of(hosts, Secrets.LOCAL_NAMES, credentials.names())
+          Stream.of(hosts, List.of(server.address()), Secrets.LOCAL_NAMES, credentials.names())
               .flatMap(List::stream)
               .collect(Collectors.toCollection(ArrayList::new));
       names.removeIf(deployment.host(number)::equals);
@@ -155,15 +164,18 @@ public final class ServerReplacement {
     // The label comes last: until then the swarm has no server on which to start the node.
     progress.change(
         "give " + member + " the address " + server.address(),
-        reconfigure(deployment, hosts, issued));
-    setup.label(Server.of(setup.nodeOf(server)), number);
+        reconfigure(deployment, server, hosts, issued));
+    setup.label(new Server(server.address(), setup.nodeOf(server)), number);
   }
 
   private Runnable reconfigure(
-      Deployment deployment, List<String> hosts, CertificateAuthority.@Nullable Issued issued) {
+      Deployment deployment,
+      Server server,
+      List<String> hosts,
+      CertificateAuthority.@Nullable Issued issued) {
     Consumer<Service> change =
         service -> {
-          service.setVariable("TRIVET_HOST", hosts.get(number - 1));
+          service.setVariable("TRIVET_HOST", server.address());
           service.setVariable("TRIVET_INITIAL", initialMembers(hosts));
         };
     if (issued != null) {
@@ -186,16 +198,22 @@ public final class ServerReplacement {
   }
 
   /** Each round takes the next step that the status calls for, so an interrupted run continues. */
-  private void addMember(ClusterConnection cluster, Nodes nodes) {
+  private void addMember(Deployment deployment, ClusterConnection cluster, Nodes nodes) {
     Supplier<List<String>> running = nodes.watch(number);
     progress.await(
-        member + " is a voter",
+        member + " has joined",
         () -> {
           ClusterStatusResponse status = cluster.status();
           try {
             if (Members.isWaiting(status, number)) {
               progress.change(
-                  "copy the data to " + member, () -> cluster.client().cluster().add(member));
+                  "copy the data to " + member,
+                  () -> {
+                    var _ =
+                        status.hasLayout()
+                            ? cluster.client().cluster().addStorage(member, "")
+                            : cluster.client().cluster().add(member);
+                  });
               return List.of("it was added as a learner");
             }
             Optional<MemberStatus> found =
@@ -205,7 +223,8 @@ public final class ServerReplacement {
                       Stream.of("it has not contacted the others"), running.get().stream())
                   .toList();
             }
-            if (!found.get().getRole().equals("VOTER")) {
+            // With a layout, the leader decides who votes.
+            if (!status.hasLayout() && !found.get().getRole().equals("VOTER")) {
               var _ = cluster.client().cluster().promote(member);
             }
             return List.of();
@@ -218,12 +237,12 @@ public final class ServerReplacement {
           }
         });
     nodes.awaitRunning(number);
-    nodes.awaitHealthy(Deployment.NUMBERS);
-    progress.say(member + " is a voter and holds all data");
+    nodes.awaitHealthy(deployment.numbers());
+    progress.say(member + " has joined and holds its data");
   }
 
   /** The endpoints are the agent's last argument. */
-  private void updateDrivers(List<String> hosts) {
+  private void updateDrivers(List<String> hosts, Server added) {
     List<String> arguments =
         new ArrayList<>(session.swarm().service(Deployment.AGENT).container().texts("Args"));
     String endpoints = Deployment.endpointsOf(hosts);
@@ -236,6 +255,7 @@ public final class ServerReplacement {
                   .swarm()
                   .update(Deployment.AGENT, agent -> agent.container().put("Args", arguments)));
     }
-    new Drivers(session).await(server -> hosts.contains(server.address()));
+    new Drivers(session)
+        .await(server -> hosts.contains(server.address()) || Placement.isSame(server, added));
   }
 }

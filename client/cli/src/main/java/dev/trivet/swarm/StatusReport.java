@@ -53,7 +53,7 @@ public record StatusReport(
         new ClusterConnection(session, deployment.hosts(), credentials)) {
       hasAuthentication = cluster.logIn();
       status = cluster.status();
-      problems.addAll(Members.problems(status, Deployment.NUMBERS, 0));
+      problems.addAll(Members.problems(status, deployment.numbers(), 0));
       if (!hasAuthentication && deployment.hasTls() && !credentials.rootPassword().isEmpty()) {
         problems.add("authentication is off; 'trivet swarm install' turns it on");
       }
@@ -64,7 +64,7 @@ public record StatusReport(
       problems.add("the cluster does not respond: " + e.getMessage());
     }
     List<Node> nodes = new ArrayList<>();
-    for (int number : Deployment.NUMBERS) {
+    for (int number : deployment.numbers()) {
       nodes.add(describe(session, deployment, status, number, problems));
     }
     if (!deployment.nodes().values().stream()

@@ -6,7 +6,9 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmNode;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 
 /** Creates the swarm, adds servers to it and tunes it. */
@@ -97,7 +99,12 @@ final class SwarmSetup {
 
   void label(Server server, int number) {
     SwarmNode node = server.node();
-    if (node == null || !node.label(Deployment.LABEL).equals(Integer.toString(number))) {
+    Map<String, String> labels = new HashMap<>(Map.of(Deployment.LABEL, Integer.toString(number)));
+    if (!Deployment.NUMBERS.contains(number)) {
+      labels.put(Deployment.ADDRESS_LABEL, server.address());
+    }
+    if (node == null
+        || !labels.keySet().stream().allMatch(name -> node.label(name).equals(labels.get(name)))) {
       session
           .progress()
           .change(
@@ -106,10 +113,7 @@ final class SwarmSetup {
                   session
                       .swarm()
                       .updateNode(
-                          nodeOf(server).id(),
-                          spec ->
-                              spec.child("Labels")
-                                  .put(Deployment.LABEL, Integer.toString(number))));
+                          nodeOf(server).id(), spec -> labels.forEach(spec.child("Labels")::put)));
     }
   }
 
@@ -121,7 +125,11 @@ final class SwarmSetup {
             () ->
                 session
                     .swarm()
-                    .updateNode(node.id(), spec -> spec.child("Labels").remove(Deployment.LABEL)));
+                    .updateNode(
+                        node.id(),
+                        spec ->
+                            List.of(Deployment.LABEL, Deployment.ADDRESS_LABEL)
+                                .forEach(spec.child("Labels")::remove)));
   }
 
   /** A shorter heartbeat stays as it is. */

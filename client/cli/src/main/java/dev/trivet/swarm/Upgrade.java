@@ -53,7 +53,7 @@ public final class Upgrade {
       }
       new HostPrograms(session, image).installWrapper();
       if (finalizes) {
-        nodes.awaitHealthy(Deployment.NUMBERS);
+        nodes.awaitHealthy(deployment.numbers());
         progress.say("finalize the upgrade");
         return cluster.client().settings().finalizeUpgrade().getFeatureLevel();
       }

@@ -11,6 +11,26 @@ final class MembersTest {
   private static final List<Integer> OTHERS = List.of(1, 2);
 
   @Test
+  void withALayoutALearnerCountsAndTheSparedNodesCopiesAreNotAwaited() {
+    ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder().setLeader("n1");
+    status.addMembersBuilder().setName("n4").setRole("LEARNER").setIsReachable(true);
+    assertThat(Members.problems(status.build(), List.of(4), 0))
+        .containsExactly("n4 is not a voter");
+
+    status
+        .getLayoutBuilder()
+        .addMembersBuilder()
+        .setPartitions(1)
+        .getMemberBuilder()
+        .setName("n2")
+        .setIsAway(true);
+
+    assertThat(Members.problems(status.build(), List.of(4), 0)).isEmpty();
+    assertThat(Members.problems(status.build(), List.of(2, 4), 0))
+        .contains("n2 is not a member", "the copies of n2 are not rebuilt yet");
+  }
+
+  @Test
   void aNodeCanBeSparedWhileTheOthersHoldEverything() {
     assertThat(Members.problems(status(voter("n2"), voter("n3").setIsReachable(false)), OTHERS, 10))
         .isEmpty();

@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
       SwarmInstallCommand.class,
       SwarmStatusCommand.class,
       SwarmUpgradeCommand.class,
+      SwarmAddNodeCommand.class,
       SwarmReplaceCommand.class,
       SwarmRotateCommand.class,
       SwarmUninstallCommand.class

@@ -20,11 +20,11 @@ import picocli.CommandLine.Parameters;
         "Start a node whose server or disk is lost on a new one, and copy the data to it.",
     footer = {
       "",
-      "Removes the lost server from the swarm and adds the new one. The other two nodes must be healthy.",
+      "Removes the lost server from the swarm and adds the new one. The other nodes must be healthy.",
       "Example: trivet swarm replace-server n2 10.0.0.4"
     })
 final class SwarmReplaceCommand implements Callable<Integer> {
-  @Parameters(index = "0", paramLabel = "NODE", description = "n1, n2 or n3.")
+  @Parameters(index = "0", paramLabel = "NODE", description = "The node's name, such as n2.")
   private String node = "";
 
   @Parameters(

@@ -1,0 +1,56 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.NodeAddition;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.docker.Json;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "add-node",
+    description =
+        "Start a node on one more server, so that its disk adds to the cluster's capacity.",
+    footer = {
+      "",
+      "Checks the server and adds it to the swarm if necessary. No other node restarts. Data moves in the background; 'trivet cluster status' shows the progress.",
+      "Example: trivet swarm add-node 10.0.0.4"
+    })
+final class SwarmAddNodeCommand implements Callable<Integer> {
+  @Parameters(
+      paramLabel = "SERVER",
+      description = "The server's address, or its host name in the swarm.")
+  private String server = "";
+
+  @Option(names = "--zone", paramLabel = "ZONE", description = "The node's zone label.")
+  private String zone = "";
+
+  @Option(names = "--ca-key", paramLabel = "FILE", description = SwarmRotateCommand.CA_KEY)
+  private @Nullable Path caKey;
+
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      String name = new NodeAddition(session).run(server.strip(), zone.strip(), caKey);
+      output.show(
+          () -> SwarmOptions.message(Json.object().put("node", name)),
+          () -> List.of(name),
+          () ->
+              output.line(
+                  name
+                      + " is a member; 'trivet cluster status' shows how much data it has received"));
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,202 @@
+package dev.trivet.swarm;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.pki.CertificateAuthority;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code trivet swarm add-node}: a further node, which holds a share of the data. Its service is a
+ * copy of the first node's, with the operator's settings.
+ */
+public final class NodeAddition {
+  /** The feature level that has layouts. */
+  private static final int REQUIRED_LEVEL = 6;
+
+  private final Session session;
+
+  public NodeAddition(Session session) {
+    this.session = session;
+  }
+
+  /**
+   * Adds the node, or continues an interrupted addition on that server.
+   *
+   * @param zone empty for none
+   * @param caKey null for the key in the swarm
+   * @return the node's name
+   */
+  public String run(String serverName, String zone, @Nullable Path caKey) {
+    if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a zone has up to 63 letters, digits, dots, hyphens and underscores, got '" + zone + "'");
+    }
+    Deployment deployment = Deployment.require(session);
+    HelperTask.removeAbandoned(session);
+    Server server = session.find(serverName, deployment.servers());
+    Credentials credentials = Credentials.read(session, deployment);
+    try (ClusterConnection cluster =
+        new ClusterConnection(session, firstHosts(deployment), credentials)) {
+      Nodes nodes = new Nodes(session, cluster);
+      nodes.awaitLogin();
+      int number = numberFor(server, deployment, cluster.status());
+      SwarmSetup setup = new SwarmSetup(session);
+      boolean isNew = !deployment.nodes().containsKey(number);
+      if (isNew) {
+        place(number, server, deployment, credentials, caKey);
+      }
+      // The label comes last: an interrupted run then finds the node by its service.
+      setup.label(
+          new Server(isNew ? server.address() : deployment.host(number), setup.nodeOf(server)),
+          number);
+      addMember(number, zone, cluster, nodes);
+      if (deployment.agent() != null) {
+        new Drivers(session).await(other -> Placement.isSame(other, server));
+      }
+      return Deployment.memberName(number);
+    }
+  }
+
+  /**
+   * The number of the added node on this server, or else the lowest that nothing uses.
+   *
+   * @throws TrivetException CHECK_FAILED if the server cannot get a node
+   */
+  static int numberFor(Server server, Deployment deployment, ClusterStatusResponse status) {
+    if (status.getFeatureLevel() < REQUIRED_LEVEL) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "adding a node needs feature level %d, but the cluster has %d; run 'trivet swarm upgrade'"
+              .formatted(REQUIRED_LEVEL, status.getFeatureLevel()));
+    }
+    SwarmNode node = server.node();
+    if (node != null && !node.isUsable()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
+    }
+    for (int number : deployment.numbers()) {
+      List<String> labelled = deployment.labelled(number).stream().map(SwarmNode::id).toList();
+      if (deployment.host(number).equals(server.address()) || labelled.contains(server.id())) {
+        if (Deployment.NUMBERS.contains(number)
+            || node == null
+            || !labelled.stream().allMatch(server.id()::equals)) {
+          throw ErrorCode.CHECK_FAILED.exception(
+              "%1$s is the server of %2$s; if that has lost its disk, run 'trivet swarm replace-server %2$s'"
+                  .formatted(server, Deployment.memberName(number)));
+        }
+        return number;
+      }
+    }
+    if (deployment.uninstalledNodes().containsValue(server.address())) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          server
+              + " has the label of a node without a service; start that with 'trivet swarm install', or remove the label trivet");
+    }
+    return IntStream.iterate(1, number -> number + 1)
+        .filter(
+            number ->
+                !deployment.nodes().containsKey(number)
+                    && deployment.labelled(number).isEmpty()
+                    && Members.find(status, number).isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void place(
+      int number,
+      Server server,
+      Deployment deployment,
+      Credentials credentials,
+      @Nullable Path caKey) {
+    // First, because a missing CA key must stop the command before any change.
+    List<String> names =
+        Stream.of(credentials.names(), Secrets.LOCAL_NAMES, List.of(server.address()))
+            .flatMap(List::stream)
+            .toList();
+    CertificateAuthority.Issued issued =
+        deployment.hasTls() ? credentials.authority(caKey).issue(names, Instant.now()) : null;
+    Image image = new Preflight(session, Image.of(deployment.node(1))).prepare(server, deployment);
+    if (server.node() == null) {
+      new SwarmSetup(session).join(server);
+    }
+    Consumer<Service> certificate = _ -> {};
+    if (issued != null) {
+      Secrets secrets = new Secrets(session);
+      Secrets.Pair pair = Secrets.nextPair(deployment.secrets());
+      secrets.store(pair, () -> issued);
+      certificate = secrets.using(pair);
+    }
+    deploy(session, number, server.address(), image, certificate);
+  }
+
+  /** Creates an added node's service. */
+  static void deploy(
+      Session session, int number, String host, Image image, Consumer<Service> certificate) {
+    Service service = serviceFor(number, host, Deployment.read(session.swarm()));
+    service.setImage(image.name(), image.reference());
+    certificate.accept(service);
+    session
+        .progress()
+        .change(
+            "deploy %s on %s".formatted(Deployment.memberName(number), host),
+            () -> session.swarm().create(service.json().at("Spec")));
+  }
+
+  static Service serviceFor(int number, String host, Deployment deployment) {
+    Service service = new Service(deployment.node(1).json().copy());
+    Json spec = service.json().at("Spec").put("Name", Deployment.serviceName(number));
+    spec.child("Mode", "Replicated").put("Replicas", 1);
+    spec.child("TaskTemplate", "Placement")
+        .put("Constraints", List.of("node.labels." + Deployment.LABEL + " == " + number));
+    spec.list("TaskTemplate", "Networks")
+        .forEach(network -> network.put("Aliases", List.of("node-" + number)));
+    service.container().list("Mounts").stream()
+        .filter(mount -> mount.text("Source").equals(Deployment.volumeName(1)))
+        .forEach(mount -> mount.put("Source", Deployment.volumeName(number)));
+    service.setVariable("TRIVET_NAME", Deployment.memberName(number));
+    service.setVariable("TRIVET_HOST", host);
+    service.setVariable("TRIVET_INITIAL", ServerReplacement.initialMembers(firstHosts(deployment)));
+    return service;
+  }
+
+  private static List<String> firstHosts(Deployment deployment) {
+    return Deployment.NUMBERS.stream().map(deployment::host).toList();
+  }
+
+  private void addMember(int number, String zone, ClusterConnection cluster, Nodes nodes) {
+    String name = Deployment.memberName(number);
+    Supplier<List<String>> running = nodes.watch(number);
+    session.progress().say("add " + name + " to the cluster");
+    session
+        .progress()
+        .await(
+            name + " is a member",
+            () -> {
+              if (Members.find(cluster.status(), number).isEmpty()) {
+                return Stream.concat(
+                        Stream.of("it has not contacted the others"), running.get().stream())
+                    .toList();
+              }
+              try {
+                var _ = cluster.client().cluster().addStorage(name, zone);
+                return List.of();
+              } catch (TrivetException e) {
+                if (e.code() != ErrorCode.NO_NEWCOMER) {
+                  throw e;
+                }
+                return List.of(String.valueOf(e.getMessage()));
+              }
+            });
+    nodes.awaitRunning(number);
+  }
+}
