@@ -30,6 +30,10 @@ final class Entries {
     return heapBytes;
   }
 
+  long allowedBytes() {
+    return Math.min(limitBytes, share.fairLimit());
+  }
+
   @Nullable Inode inode(long number) {
     Inode inode = inodes.get(number);
     if (inode != null) {
@@ -63,7 +67,7 @@ final class Entries {
 
   /** Evicts down to the limit, except entries that were changed after {@code sequence}. */
   void trim(long sequence) {
-    long allowedBytes = Math.min(limitBytes, share.fairLimit());
+    long allowedBytes = allowedBytes();
     int skipped = 0;
     while (heapBytes > allowedBytes && skipped < MAX_SKIPPED) {
       Cached oldest = byLastUse.getFirst();

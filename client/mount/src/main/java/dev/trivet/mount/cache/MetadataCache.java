@@ -245,8 +245,9 @@ public final class MetadataCache {
 
   /**
    * Reads the first page of a directory in place of a first lookup, which completes a small
-   * directory. Each later lookup of a missing name scans one more page, so that creating files in a
-   * large directory soon needs no requests either.
+   * directory. Each later lookup scans one more page, so that a large directory soon needs no
+   * requests either. Once the cache is half full, only missing names do that: their pages save
+   * requests even after eviction.
    */
   private void loadName(Inode parent, ByteString name) {
     Directory directory = parent.directory();
@@ -260,9 +261,13 @@ public final class MetadataCache {
                   addIfAbsent(parent, name, found);
                   return found != null;
                 });
-    if (!isFound && scanFrom != null) {
+    if (scanFrom != null && (!isFound || hasRoomToPrefetch())) {
       loadPage(parent, scanFrom);
     }
+  }
+
+  private synchronized boolean hasRoomToPrefetch() {
+    return entries.heapBytes() < entries.allowedBytes() / 2;
   }
 
   /** Null if the scan is complete. */
