@@ -5,6 +5,7 @@ import io.grpc.ConnectivityStateInfo;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.LoadBalancer;
 import io.grpc.Status;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,11 @@ import org.jspecify.annotations.Nullable;
  * the channel's synchronization context, except for the immutable {@link Picker}.
  */
 final class LeaderFirst extends LoadBalancer {
+  /**
+   * gRPC's own backoff grows to two minutes, for which a node that has returned would be unused.
+   */
+  private static final long MAX_BACKOFF_SECONDS = 5;
+
   private final Helper helper;
   private final Map<String, Connection> connections = new LinkedHashMap<>();
 
@@ -49,7 +56,7 @@ final class LeaderFirst extends LoadBalancer {
       if (!wanted.containsKey(endpoint)) {
         Connection gone = connections.remove(endpoint);
         if (gone != null) {
-          gone.subchannel.shutdown();
+          gone.close();
         }
       }
     }
@@ -65,12 +72,17 @@ final class LeaderFirst extends LoadBalancer {
       known.subchannel.updateAddresses(List.of(group));
       return;
     }
+    open(endpoint, group, null);
+  }
+
+  private void open(String endpoint, EquivalentAddressGroup group, @Nullable Status failure) {
     Subchannel subchannel =
         helper.createSubchannel(
             CreateSubchannelArgs.newBuilder().setAddresses(List.of(group)).build());
     Connection connection = new Connection(subchannel, texts(group));
+    connection.failure = failure;
     connections.put(endpoint, connection);
-    subchannel.start(state -> changed(connection, state));
+    subchannel.start(state -> changed(endpoint, connection, state));
     subchannel.requestConnection();
   }
 
@@ -82,11 +94,23 @@ final class LeaderFirst extends LoadBalancer {
         .toList();
   }
 
-  private void changed(Connection connection, ConnectivityStateInfo state) {
+  private void changed(String endpoint, Connection connection, ConnectivityStateInfo state) {
+    if (!connection.equals(connections.get(endpoint))) {
+      return;
+    }
+    connection.cancelReopening();
     switch (state.getState()) {
       case READY -> connection.failure = null;
       case TRANSIENT_FAILURE -> {
         connection.failure = state.getStatus();
+        connection.reopening =
+            helper
+                .getSynchronizationContext()
+                .schedule(
+                    () -> reopen(endpoint, connection),
+                    MAX_BACKOFF_SECONDS,
+                    TimeUnit.SECONDS,
+                    helper.getScheduledExecutorService());
         helper.refreshNameResolution();
       }
       case IDLE -> {
@@ -98,6 +122,13 @@ final class LeaderFirst extends LoadBalancer {
     }
     connection.state = state.getState();
     publish();
+  }
+
+  /** A balancer cannot reset a subchannel's backoff, so it replaces the subchannel. */
+  private void reopen(String endpoint, Connection waiting) {
+    EquivalentAddressGroup group = waiting.subchannel.getAddresses();
+    waiting.close();
+    open(endpoint, group, waiting.failure);
   }
 
   private void publish() {
@@ -174,7 +205,7 @@ final class LeaderFirst extends LoadBalancer {
 
   @Override
   public void shutdown() {
-    connections.values().forEach(connection -> connection.subchannel.shutdown());
+    connections.values().forEach(Connection::close);
     connections.clear();
   }
 
@@ -187,10 +218,23 @@ final class LeaderFirst extends LoadBalancer {
     List<String> addresses;
     ConnectivityState state = ConnectivityState.IDLE;
     @Nullable Status failure;
+    @Nullable ScheduledHandle reopening;
 
     Connection(Subchannel subchannel, List<String> addresses) {
       this.subchannel = subchannel;
       this.addresses = addresses;
+    }
+
+    void cancelReopening() {
+      if (reopening != null) {
+        reopening.cancel();
+        reopening = null;
+      }
+    }
+
+    void close() {
+      cancelReopening();
+      subchannel.shutdown();
     }
   }
 }
