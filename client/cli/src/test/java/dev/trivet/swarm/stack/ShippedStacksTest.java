@@ -26,6 +26,7 @@ final class ShippedStacksTest {
           "examples/patroni",
           "examples/postgres",
           "examples/registry",
+          "examples/samba",
           "examples/web");
 
   @Test
