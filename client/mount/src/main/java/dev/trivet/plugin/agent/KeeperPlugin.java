@@ -93,7 +93,8 @@ final class KeeperPlugin {
         {"description":"%s","documentation":"docs/reference/docker-driver.md",
          "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
          "network":{"type":"none"},
-         "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-XX:TieredStopAtLevel=1",
+         "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-Xint",
+          "-XX:+UseCompactObjectHeaders","-XX:TrimNativeHeapInterval=30000",
           "-Xmn1m","-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
           "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
          "mounts":[
