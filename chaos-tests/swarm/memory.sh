@@ -1,0 +1,85 @@
+# shellcheck shell=bash disable=SC2154  # common.sh sets the variables
+# Measures the memory and disk that Trivet uses on each server. Source it after common.sh.
+# A test that sets memory_limit_mib fails if a server's share reaches it.
+
+# Prints "PID KIND PSS RSS" in KiB for each of Trivet's JVMs on a server. PSS divides shared pages among their users, so it adds up.
+# shellcheck disable=SC2016
+sample() {
+  lab exec "$1" bash -c '
+    for process in $(grep -lx java /proc/[0-9]*/comm 2>/dev/null); do
+      process=${process%/comm}
+      case $(tr "\0" " " <"$process/cmdline") in
+        *" serve "*) kind=node ;;
+        *" volume-plugin "*) kind=driver ;;
+        *VolumeAgent*) kind=agent ;;
+        *) kind=keeper ;;
+      esac
+      awk -v p="${process#/proc/} $kind" "/^Rss:/ { rss = \$2 } /^Pss:/ { print p, \$2, rss }" "$process/smaps_rollup"
+    done'
+}
+sample_all() { local i; for i in 1 2 3; do sample "$i" | sed "s/^/$1 $i /"; done; } # sample_all TIME
+
+# report_memory FILE: for each server, the peak of each process and of their sum, in MiB.
+report_memory() {
+  awk -v limit="${memory_limit_mib:-0}" 'function raise(key, value) { if (value > peak[key]) peak[key] = value }
+    { raise($2 $4 "pss", $5); raise($2 $4 "rss", $6); raise($2 "totalpss", pss[$1, $2] += $5); raise($2 "totalrss", rss[$1, $2] += $6) }
+    END {
+      split("node driver agent keeper total", kinds)
+      for (i = 1; i <= 3; i++) {
+        printf "server %d, PSS/RSS:", i
+        for (k = 1; k <= 5; k++) printf " %s %d/%d", kinds[k], peak[i kinds[k] "pss"] / 1024, peak[i kinds[k] "rss"] / 1024
+        print ""
+        if (limit && peak[i "totalpss"] >= limit * 1024) over = 1
+      }
+      exit over
+    }' "$1" || fail "a server's share reached ${memory_limit_mib:-} MiB"
+}
+report_disk() { on 1 exec "$(container_of 1 trivet_node-1)" /bin/busybox du -m -d 1 /var/lib/trivet; }
+
+write_files() { # write_files IMAGE SECONDS SERVER: four files of 128 MiB at a time, overwritten and read back until the time is up
+  # shellcheck disable=SC2016
+  ON_TIMEOUT=$(($2 + 600)) on "$3" run --rm --network none --mount type=volume,source=bulk,target=/data,volume-driver=trivet \
+    --entrypoint /bin/busybox "$1" sh -ec '
+      end=$(($(busybox date +%s) + $0))
+      while [ "$(busybox date +%s)" -lt $end ]; do
+        pids=
+        for i in 1 2 3 4; do
+          (busybox dd if=/dev/urandom of=/data/$i bs=1M count=128 conv=fsync && busybox dd if=/data/$i of=/dev/null bs=1M iflag=direct) 2>/tmp/$i &
+          pids="$pids $!"
+        done
+        for pid in $pids; do wait $pid || { busybox cat /tmp/?; exit 1; }; done
+        echo "wrote and read 512 MiB"
+      done' "$2"
+}
+
+measure_idle() {
+  sample_all 0 >"$work/idle"
+  say "memory when idle:"
+  report_memory "$work/idle"
+  report_disk
+}
+
+measure_under_load() { # measure_under_load SECONDS SERVER PASSWORD: PostgreSQL must run on that server
+  local seconds=$1 server=$2 pgbench files
+  local -x PGHOST=$LAB_NET.$2 PGUSER=postgres PGPASSWORD=$3
+  sample_all 0 >"$work/before"
+  timeout 600 pgbench --initialize --quiet --scale 5
+  within 60 "server $server has the leader" trivet cluster transfer-leader "n$server"
+  timeout $((seconds + 300)) pgbench --client 8 --time "$seconds" >"$work/pgbench" 2>&1 &
+  pgbench=$!
+  write_files "$(image_id "$image")" "$seconds" "$server" >"$work/files" 2>&1 &
+  files=$!
+  while kill -0 "$pgbench" || kill -0 "$files"; do
+    sample_all "$SECONDS"
+    sleep 3
+  done >"$work/load" 2>/dev/null
+  cat "$work/pgbench"
+  uniq -c "$work/files"
+  wait "$pgbench" || fail "pgbench failed"
+  wait "$files" || fail "writing the files failed"
+  cmp <(cut -d' ' -f2-4 "$work/before" | sort -u) <(cut -d' ' -f2-4 "$work/load" | sort -u) || fail "one of Trivet's processes was restarted"
+  trivet volume ls
+  report_disk
+  say "memory under load on server $server:"
+  report_memory "$work/load"
+}
