@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -65,6 +66,19 @@ public final class Passwords implements AutoCloseable {
           .maximumSize(MAX_WAITING)
           .expireAfterWrite(Duration.ofMinutes(1))
           .build();
+
+  /**
+   * Checks that have just succeeded. After an outage, all volume drivers log in with one password,
+   * and repeat the requests that are slow. This is read only in a request's turn, so every wrong
+   * guess still costs a hash.
+   */
+  private final Cache<HashCode, HashedPassword> recent =
+      CacheBuilder.newBuilder()
+          .maximumSize(MAX_WAITING)
+          .expireAfterWrite(Duration.ofSeconds(10))
+          .build();
+
+  private final AtomicLong verifications = new AtomicLong();
 
   /** Made at the first login, because loading the JDK's ciphers would delay every node's start. */
   private final Supplier<HashFunction> fingerprints =
@@ -143,12 +157,27 @@ public final class Passwords implements AutoCloseable {
     Context caller = Context.current();
     return slowly(
         () -> {
-          boolean matches = matches(password, compared);
+          boolean matches =
+              compared.equals(recent.getIfPresent(attempt)) || verify(attempt, password, compared);
           if (matches && caller.isCancelled()) {
             unreported.put(attempt, compared);
           }
           return matches;
         });
+  }
+
+  /** How many checks have needed a hash. */
+  long verificationCount() {
+    return verifications.get();
+  }
+
+  private boolean verify(HashCode attempt, String password, HashedPassword stored) {
+    verifications.incrementAndGet();
+    boolean matches = matches(password, stored);
+    if (matches) {
+      recent.put(attempt, stored);
+    }
+    return matches;
   }
 
   private static boolean matches(String password, HashedPassword stored) {

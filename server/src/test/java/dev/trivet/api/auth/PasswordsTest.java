@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class PasswordsTest {
@@ -41,6 +42,25 @@ final class PasswordsTest {
           .isInstanceOfSatisfying(
               TrivetException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS));
+    }
+  }
+
+  @Test
+  void aBurstOfLoginsSharesItsHashesButOtherPasswordsDoNot() throws Exception {
+    try (Passwords passwords = new Passwords()) {
+      HashedPassword stored = passwords.hash("right").get();
+      HashedPassword changed = passwords.hash("changed").get();
+
+      List<CompletableFuture<Boolean>> burst =
+          Stream.generate(() -> passwords.isRight("right", stored)).limit(8).toList();
+
+      assertThat(burst).allMatch(CompletableFuture::join);
+      long hashes = passwords.verificationCount();
+      assertThat(hashes).as("one for each thread").isLessThanOrEqualTo(2);
+      assertThat(passwords.isRight("right", changed).get()).isFalse();
+      assertThat(passwords.isRight("wrong", stored).get()).isFalse();
+      assertThat(passwords.isRight("wrong", stored).get()).isFalse();
+      assertThat(passwords.verificationCount()).isEqualTo(hashes + 3);
     }
   }
 
