@@ -159,6 +159,30 @@ final class InstallerStepsIT {
     }
   }
 
+  @Test
+  void theWrapperFollowsTheDeployedImageAndWorksWhileDockerIsDown() throws Exception {
+    try (Session _ = start("")) {
+      String output =
+          shell(
+              """
+    export XDG_CACHE_HOME=$PWD/cache PATH=$PWD/image/trivet/deploy/host:$PATH A=old
+    trivet default
+    echo 'echo new "$1"' >image/trivet/entrypoint
+    docker build -q -t trivet:0.2 image >&2
+    docker create -l com.docker.swarm.service.name=trivet-driver_agent trivet:0.2 >&2
+    docker create trivet:0.1 >&2
+    trivet deployed
+    TRIVET_IMAGE=trivet:0.1 trivet named
+    TRIVET_IMAGE=absent trivet named || echo rejected
+    "$LAB" kill-node 1
+    trivet down
+    """);
+
+      assertThat(output.lines())
+          .containsExactly("old default", "new deployed", "old named", "rejected", "new down");
+    }
+  }
+
   /** Set LAB_NEW_ENGINE, and LAB_NEW_NODES to 1 or 2, for daemons with different image stores. */
   @Test
   void aCopiedImageHasOneNameOnBothDaemonsThatSurvivesPruningAllImages() throws Exception {
