@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.trivet</groupId>
     <artifactId>trivet-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.3.0</version>
   </parent>
   <artifactId>trivet-deploy</artifactId>
   <packaging>pom</packaging>
@@ -26,8 +26,8 @@
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A checkout that was built before may still have this jar, whose classes are in trivet-app. -->
-            <id>remove-stale-jar</id>
+            <!-- Every jar here is on the class path, and a checkout may have been built at another version. -->
+            <id>remove-stale-jars</id>
             <phase>prepare-package</phase>
             <goals><goal>clean</goal></goals>
             <configuration>
@@ -35,7 +35,8 @@
               <filesets>
                 <fileset>
                   <directory>${project.build.directory}/trivet/lib</directory>
-                  <includes><include>trivet-deploy-*.jar</include></includes>
+                  <includes><include>trivet-*.jar</include></includes>
+                  <excludes><exclude>trivet-*-${project.version}.jar</exclude></excludes>
                 </fileset>
               </filesets>
             </configuration>
