@@ -27,7 +27,8 @@ final class AuditedCallsTest {
 
     assertThat(methods).contains("etcdserverpb.KV/Put", "trivet.v1.Volumes/DeleteVolume");
     assertThat(methods)
-        .filteredOn(method -> !isOfThePeerPort(method) && !AuditedCalls.isClassified(method))
+        .filteredOn(method -> !isOfThePeerPort(method) && !isOfTheCsiDriver(method))
+        .filteredOn(method -> !AuditedCalls.isClassified(method))
         .as("methods to add to AuditedCalls")
         .isEmpty();
   }
@@ -39,6 +40,11 @@ final class AuditedCallsTest {
             "trivet.recovery.v1.Generations/",
             "trivet.journal.v1.JournalHolders/")
         .anyMatch(method::startsWith);
+  }
+
+  /** The CSI driver serves these on its own Unix sockets; no node does. */
+  private static boolean isOfTheCsiDriver(String method) {
+    return method.startsWith("csi.v1.") || method.startsWith("pluginregistration.");
   }
 
   private static List<String> methodsOf(String proto) {
