@@ -19,12 +19,6 @@ final class StoreMetadata {
 
   private static final byte[] PRESENT = {1};
 
-  /** All versions were stored by key. They are not migrated: readers handle both layouts. */
-  private static final byte FORMAT_BY_KEY = 2;
-
-  /** In addition, the state hash covered the history tables. */
-  private static final byte FORMAT_WITH_PAST = 1;
-
   private StoreMetadata() {}
 
   static LogPosition applied(Rows rows) {
@@ -61,16 +55,17 @@ final class StoreMetadata {
   }
 
   /**
-   * Marks a new store with this version's format, and upgrades the store of an earlier version.
+   * Marks a new store with this version's format, and checks that of an existing one.
    *
    * @throws dev.trivet.errors.TrivetException DATA_TOO_NEW or DATA_TOO_OLD
    */
   static void settleFormat(OpenTables open, Path directory) {
     byte @Nullable [] format = open.newest().get(Table.LOCAL, StoreFormat.KEY);
-    if (format == null || format[0] == FORMAT_BY_KEY) {
-      writeFormat(open, null);
-    } else if (format[0] == FORMAT_WITH_PAST) {
-      takePastOutOfHash(open);
+    if (format == null) {
+      try (OpenTables.Writes writes = open.begin()) {
+        writes.put(Table.LOCAL, StoreFormat.KEY, new byte[] {StoreFormat.BASE});
+        writes.commit();
+      }
     } else {
       requireReadable(format[0], directory);
     }
@@ -82,43 +77,15 @@ final class StoreMetadata {
    * @throws dev.trivet.errors.TrivetException DATA_TOO_NEW or DATA_TOO_OLD
    */
   static void requireReadable(byte format, Path directory) {
-    if (format < FORMAT_WITH_PAST || format > StoreFormat.NEWEST) {
-      String text =
+    if (format < StoreFormat.BASE) {
+      throw ErrorCode.DATA_TOO_OLD.exception(
+          "the store in %s has format %d, which predates release 0.1.0; start 0.2.0 on it once to convert it"
+              .formatted(directory, format));
+    }
+    if (format > StoreFormat.NEWEST) {
+      throw ErrorCode.DATA_TOO_NEW.exception(
           "the store in %s has format %d, this version reads formats up to %d"
-              .formatted(directory, format, StoreFormat.NEWEST);
-      throw (format > StoreFormat.NEWEST ? ErrorCode.DATA_TOO_NEW : ErrorCode.DATA_TOO_OLD)
-          .exception(text);
-    }
-  }
-
-  /**
-   * Converts an earlier version's state hash to the one that this version computes from the same
-   * log. Reads the entire history once. Both rows are written atomically, so after a crash it is
-   * simply repeated.
-   */
-  private static void takePastOutOfHash(OpenTables open) {
-    Rows rows = open.newest();
-    byte[] row = rows.get(Table.LOCAL, APPLIED_KEY);
-    if (row == null) {
-      writeFormat(open, null);
-      return;
-    }
-    long hash = hash(rows);
-    for (Table table : Table.values()) {
-      if (table.isPast()) {
-        hash -= hashOf(rows, table);
-      }
-    }
-    writeFormat(open, encode(position(row), hash));
-  }
-
-  private static void writeFormat(OpenTables open, byte @Nullable [] applied) {
-    try (OpenTables.Writes writes = open.begin()) {
-      if (applied != null) {
-        writes.put(Table.LOCAL, APPLIED_KEY, applied);
-      }
-      writes.put(Table.LOCAL, StoreFormat.KEY, new byte[] {StoreFormat.BASE});
-      writes.commit();
+              .formatted(directory, format, StoreFormat.NEWEST));
     }
   }
 

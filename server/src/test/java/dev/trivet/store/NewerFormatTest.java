@@ -11,13 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** Stores and snapshots that a later version wrote. */
+/** Stores and snapshots in formats that this version does not read. */
 final class NewerFormatTest {
   @TempDir Path folder;
 
@@ -54,6 +56,17 @@ final class NewerFormatTest {
     assertThatThrownBy(() -> open("store"))
         .isInstanceOfSatisfying(TrivetException.class, NewerFormatTest::assertTooNew)
         .hasMessageContaining("future");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aStoreFromBeforeTheFirstReleaseIsTooOld(int format) {
+    Path old = snapshot(format);
+
+    assertThatThrownBy(() -> Store.open(old, StoreOptions.DEFAULT))
+        .isInstanceOfSatisfying(
+            TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_TOO_OLD))
+        .hasMessageContaining("format " + format + ", which predates release 0.1.0");
   }
 
   private void assertRejectedAndKept(Path snapshot) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -304,31 +303,6 @@ final class StoreTest {
       put(second, 1, "k", "w");
 
       assertThat(first.stateHash()).isNotEqualTo(second.stateHash());
-    }
-  }
-
-  @Test
-  void aFolderOfTheFirstFormatIsOpenedWithTheHashThatThisOneHas() {
-    long hash;
-    try (Store store = open("new")) {
-      putPast(store);
-      hash = store.stateHash();
-    }
-    try (Store store = open("old")) {
-      putPast(store);
-      long withPast = hash + RowHash.of(Table.HISTORY, bytes("k1"), bytes("v"));
-      store.putLocal(
-          Table.LOCAL,
-          bytes("applied"),
-          ByteBuffer.allocate(24).putLong(1).putLong(1).putLong(withPast).array());
-      store.putLocal(Table.LOCAL, bytes("format"), new byte[] {1});
-    }
-
-    for (int start = 0; start < 2; start++) {
-      try (Store store = open("old")) {
-        assertThat(store.stateHash()).as("start %d", start).isEqualTo(hash);
-        assertThat(store.applied()).isEqualTo(new LogPosition(1, 1));
-      }
     }
   }
 

@@ -30,9 +30,6 @@ final class ProposeStream {
   private final Member leader;
   private @Nullable Open open;
 
-  /** Whether the leader runs an earlier version that needs a separate call for each batch. */
-  private boolean takesCallsOnly;
-
   ProposeStream(PeerNetwork peers, LeaderCallContexts leaderCallContexts, Member leader) {
     this.peers = peers;
     this.leaderCallContexts = leaderCallContexts;
@@ -47,26 +44,18 @@ final class ProposeStream {
    */
   void send(ProposeRequest group, StreamObserver<ProposeResponse> answers) {
     Open stream = stream();
-    while (stream != null && !stream.send(new Group(group, answers))) {
+    while (!stream.send(group, new Group(group, answers))) {
       // The stream ended before it accepted the batch.
-      ended(stream, false);
+      ended(stream);
       stream = stream();
     }
-    if (stream == null) {
-      leaderCallContexts.of(leader).run(() -> call(group, answers));
-    }
   }
 
-  /** Returns null if the leader does not support streams. */
-  private synchronized @Nullable Open stream() {
-    if (open == null && !takesCallsOnly) {
+  private synchronized Open stream() {
+    if (open == null) {
       open = new Open();
     }
-    return takesCallsOnly ? null : open;
-  }
-
-  private void call(ProposeRequest group, StreamObserver<ProposeResponse> answers) {
-    stub().withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS).propose(group, answers);
+    return open;
   }
 
   private PeersGrpc.PeersStub stub() {
@@ -74,8 +63,7 @@ final class ProposeStream {
     return PeersGrpc.newStub(peers.channel(leader)).withExecutor(MoreExecutors.directExecutor());
   }
 
-  private synchronized void ended(Open stream, boolean isUnknownThere) {
-    takesCallsOnly |= isUnknownThere;
+  private synchronized void ended(Open stream) {
     if (open == stream) {
       open = null;
     }
@@ -83,13 +71,11 @@ final class ProposeStream {
 
   /** One batch of commands. */
   private static final class Group {
-    final ProposeRequest request;
     final StreamObserver<ProposeResponse> answers;
     final long sentNanos = System.nanoTime();
     int unanswered;
 
     Group(ProposeRequest request, StreamObserver<ProposeResponse> answers) {
-      this.request = request;
       this.answers = answers;
       this.unanswered = request.getCommandsCount();
     }
@@ -106,13 +92,13 @@ final class ProposeStream {
     private boolean isWatched;
 
     /** Returns false if the stream has ended and did not accept the batch. */
-    synchronized boolean send(Group group) {
+    synchronized boolean send(ProposeRequest request, Group group) {
       if (isOver) {
         return false;
       }
       groups.put(++last, group);
       watch(CALL_SECONDS * 1_000);
-      write(group.request.toBuilder().setGroup(last).build());
+      write(request.toBuilder().setGroup(last).build());
       return true;
     }
 
@@ -195,15 +181,8 @@ final class ProposeStream {
         lost = new ArrayList<>(groups.values());
         groups.clear();
       }
-      boolean isUnknownThere = Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
-      ended(this, isUnknownThere);
-      for (Group group : lost) {
-        if (isUnknownThere) {
-          ProposeStream.this.send(group.request, group.answers);
-        } else {
-          group.answers.onError(failure);
-        }
-      }
+      ended(this);
+      lost.forEach(group -> group.answers.onError(failure));
     }
 
     @Override

@@ -44,6 +44,7 @@ final class PeerService extends PeersGrpc.PeersImplBase {
     reply(CompletableFuture.completedFuture(answer), observer);
   }
 
+  /** Releases 0.1.0 and 0.2.0 switch to this RPC once a stream has failed with UNIMPLEMENTED. */
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
     var _ =
