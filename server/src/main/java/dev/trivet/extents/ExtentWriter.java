@@ -76,7 +76,7 @@ final class ExtentWriter implements AutoCloseable {
 
   static ExtentWriter create(
       LocalExtents owner, Disk disk, ExtentId id, Path whole, long beganMillis) {
-    Path part = whole.resolveSibling(whole.getFileName() + LocalExtents.PART);
+    Path part = whole.resolveSibling(whole.getFileName() + ExtentDirectory.PART);
     try {
       return disk.call(
           () -> {

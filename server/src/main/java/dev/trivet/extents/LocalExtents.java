@@ -6,13 +6,9 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.state.ExtentPresence;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Folders;
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,16 +20,14 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The extents on this node's disk, one file each: {@code xx/ID.extent}, where xx are the id's first
- * two digits. A {@code .part} file is incomplete. A {@code .damaged} file failed a check and was
- * set aside; it is retained until an intact copy arrives, because its good blocks can still be
- * read.
+ * The extents on this node's disk, one file each in an {@link ExtentDirectory}. A file that fails a
+ * check is set aside; it is retained until an intact copy arrives, because its good blocks can
+ * still be read.
  *
  * <p>Invariant: {@link #isHere} is true only while an extent's file is complete and fsynced,
  * including its directory entry.
@@ -42,15 +36,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class LocalExtents implements ExtentPresence, AutoCloseable {
   static final Logger LOG = LoggerFactory.getLogger(LocalExtents.class);
-  static final String PART = ".part";
-  private static final String WHOLE = ".extent";
-  private static final String DAMAGED = ".damaged";
-  private static final int ID_DIGITS = 2 * ExtentId.BYTES;
 
   /** The shared token of all files found at startup. A replacement file gets its own token. */
   private static final Copy FOUND_AT_START = new Copy(0);
 
-  private final Path folder;
+  private final ExtentDirectory files;
   private final Disk disk = new Disk();
   private final DiskSpace space;
 
@@ -69,9 +59,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   /** Held while a file is renamed or removed and its in-memory state is updated. */
   private final ReentrantLock renaming = new ReentrantLock();
 
-  /** The existing directories {@code xx}. Each is created with its first extent. */
-  private final Set<Path> parts = ConcurrentHashMap.newKeySet();
-
   private final OpenExtents open = OpenExtents.withinDescriptorLimit();
   private volatile IntSupplier featureLevel = () -> 0;
   private volatile boolean isClosed;
@@ -88,7 +75,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private LocalExtents(Path folder, DiskSpace space) {
     this.space = space;
-    this.folder = folder;
+    this.files = new ExtentDirectory(folder, disk);
   }
 
   /**
@@ -104,17 +91,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   /** Like {@link #open(Path)}, but extents are rejected at the hard limit of this disk. */
   public static LocalExtents open(Path folder, DiskSpace space) throws IOException {
     LocalExtents extents = new LocalExtents(folder, space);
-    Files.createDirectories(folder);
-    List<Path> parts;
-    try (Stream<Path> listed = Files.list(folder)) {
-      parts = listed.filter(LocalExtents::isPart).toList();
-    }
-    for (Path part : parts) {
-      extents.list(part);
-    }
-    extents.parts.addAll(parts);
-    Folders.sync(folder);
-    Folders.sync(folder.toAbsolutePath().resolve("..").normalize());
+    extents.files.load(id -> extents.here.put(id, FOUND_AT_START), extents.setAside::add);
     return extents;
   }
 
@@ -176,7 +153,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
           return reading.from(entry.reader());
         }
       }
-      try (ExtentReader reader = ExtentReader.open(disk, file(id, WHOLE), id)) {
+      try (ExtentReader reader = ExtentReader.open(disk, files.intact(id), id)) {
         return reading.from(reader);
       }
     } catch (NoSuchFileException _) {
@@ -203,7 +180,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private OpenExtents.Entry openCached(ExtentId id, Copy token) throws IOException {
     OpenExtents.Entry entry = open.find(id);
     if (entry == null) {
-      entry = open.add(id, ExtentReader.open(disk, file(id, WHOLE), id));
+      entry = open.add(id, ExtentReader.open(disk, files.intact(id), id));
       if (isClosed || !token.equals(here.get(id))) {
         // Deleted or set aside meanwhile, and that eviction may have come before the entry.
         open.evict(id);
@@ -228,10 +205,10 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private ExtentReader openSetAside(ExtentId id) throws IOException {
     try {
-      return ExtentReader.open(disk, file(id, DAMAGED), id);
+      return ExtentReader.open(disk, files.damaged(id), id);
     } catch (NoSuchFileException _) {
       // An intact copy may just have replaced it.
-      return ExtentReader.open(disk, file(id, WHOLE), id);
+      return ExtentReader.open(disk, files.intact(id), id);
     }
   }
 
@@ -258,8 +235,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
         throw ErrorCode.INVALID_ARGUMENT.exception("extent " + id + " is here already");
       }
       space.requireRoom(1, mayUseReserve);
-      makePart(part(id));
-      ExtentWriter writer = ExtentWriter.create(this, disk, id, file(id, WHOLE), beganMillis);
+      files.createShard(id);
+      ExtentWriter writer = ExtentWriter.create(this, disk, id, files.intact(id), beganMillis);
       writer.setMayUseReserve(mayUseReserve);
       isBegun = true;
       return writer;
@@ -268,27 +245,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
         arriving.remove(id);
       }
     }
-  }
-
-  private void makePart(Path part) {
-    if (parts.contains(part)) {
-      return;
-    }
-    try {
-      disk.run(
-          () -> {
-            try {
-              // Never create the parent: if that is missing, the disk is gone.
-              Files.createDirectory(part);
-            } catch (FileAlreadyExistsException _) {
-              // Created concurrently for another extent, whose thread may not have synced it yet.
-            }
-          });
-      disk.sync(() -> Folders.sync(folder));
-    } catch (IOException e) {
-      throw Disk.failure("making the folder " + part, e);
-    }
-    parts.add(part);
   }
 
   /** The size of an extent; 0 if it is not here or its file cannot be read. */
@@ -361,11 +317,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       Copy arrival = here.remove(id);
       open.evict(id);
       try {
-        disk.run(
-            () -> {
-              Files.deleteIfExists(file(id, WHOLE));
-              Files.deleteIfExists(file(id, DAMAGED));
-            });
+        files.delete(id);
       } catch (IOException e) {
         if (arrival != null) {
           // A later round must find it.
@@ -384,14 +336,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * null if there is no file.
    */
   @Nullable Instant completedAt(ExtentId id) {
-    Path file = file(id, isHere(id) ? WHOLE : DAMAGED);
-    try {
-      return disk.call(() -> Files.getLastModifiedTime(file).toInstant());
-    } catch (NoSuchFileException _) {
-      return null;
-    } catch (IOException e) {
-      throw Disk.failure("asking for the age of extent " + id, e);
-    }
+    return files.modifiedAt(id, isHere(id));
   }
 
   /**
@@ -432,7 +377,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       // The new copy may have been found damaged too, and is then the file that is set aside.
       if (isHere(id) && setAside.remove(id)) {
-        disk.run(() -> Files.deleteIfExists(file(id, DAMAGED)));
+        files.deleteDamaged(id);
       }
     } catch (IOException e) {
       LOG.warn(
@@ -457,7 +402,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private void setAside(ExtentId id, Copy token, @Nullable String why) {
     renaming.lock();
     try {
-      if (!token.equals(here.get(id)) || !isRenamed(id)) {
+      if (!token.equals(here.get(id)) || !files.markDamaged(id)) {
         return;
       }
       LOG.error(
@@ -471,80 +416,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     } finally {
       renaming.unlock();
     }
-  }
-
-  /**
-   * Renames a damaged file. Returns false if that fails too, as when the entire disk is gone;
-   * nothing is repaired then.
-   */
-  private boolean isRenamed(ExtentId id) {
-    try {
-      disk.run(
-          () -> Files.move(file(id, WHOLE), file(id, DAMAGED), StandardCopyOption.ATOMIC_MOVE));
-      return true;
-    } catch (NoSuchFileException _) {
-      // It has vanished, which is the damage.
-      return true;
-    } catch (IOException e) {
-      LOG.warn(
-          getMarker("LocalExtents.the-damaged-file-of-extent-stays-until-it-can-be-renamed"),
-          "the damaged file of extent {} stays until it can be renamed",
-          id,
-          e);
-      return false;
-    }
-  }
-
-  private void list(Path part) throws IOException {
-    List<Path> files;
-    try (Stream<Path> listed = Files.list(part)) {
-      files = listed.toList();
-    }
-    List<ExtentId> damaged = new ArrayList<>();
-    for (Path file : files) {
-      String name = String.valueOf(file.getFileName());
-      ExtentId id = id(name, part);
-      if (id == null) {
-        LOG.warn(
-            getMarker("LocalExtents.is-none-of-ours-and-left-alone"),
-            "{} is none of ours and left alone",
-            file);
-      } else if (name.endsWith(PART)) {
-        Files.delete(file);
-      } else if (name.endsWith(WHOLE)) {
-        here.put(id, FOUND_AT_START);
-      } else if (name.endsWith(DAMAGED)) {
-        damaged.add(id);
-      }
-    }
-    for (ExtentId id : damaged) {
-      if (isHere(id)) {
-        Files.deleteIfExists(file(id, DAMAGED));
-      } else {
-        setAside.add(id);
-      }
-    }
-  }
-
-  /** Returns null unless the name is that of an extent file in the right directory. */
-  private static @Nullable ExtentId id(String name, Path part) {
-    if (name.matches("[0-9a-f]{" + ID_DIGITS + "}\\.(extent|extent\\.part|damaged)")
-        && name.startsWith(String.valueOf(part.getFileName()))) {
-      return ExtentId.parse(name.substring(0, ID_DIGITS));
-    }
-    return null;
-  }
-
-  private static boolean isPart(Path path) {
-    return String.valueOf(path.getFileName()).matches("[0-9a-f]{2}") && Files.isDirectory(path);
-  }
-
-  private Path part(ExtentId id) {
-    return folder.resolve(id.toString().substring(0, 2));
-  }
-
-  private Path file(ExtentId id, String ending) {
-    return part(id).resolve(id + ending);
   }
 
   private static TrivetException absent(ExtentId id) {

@@ -5,9 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,15 +28,10 @@ import org.slf4j.LoggerFactory;
 public final class Store implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
-  /** Further views wait, because each one pins a snapshot. */
-  private static final int MAX_VIEWS = 4096;
-
-  private static final long REPLACE_WAIT_SECONDS = 30;
-
   private final Path directory;
   private final StoreOptions options;
   private final StoreLocation storeLocation;
-  private final Semaphore views = new Semaphore(MAX_VIEWS, true);
+  private final ReadViews views;
   private volatile OpenTables open;
 
   /** The cache for the currently open tables. Confined to the apply thread. */
@@ -51,12 +43,6 @@ public final class Store implements AutoCloseable {
   /** The hash of all written rows, including parts of an entry. Confined to the apply thread. */
   private long writtenHash;
 
-  /** The committed rows, while an entry is written in parts; null otherwise. */
-  private volatile @Nullable SharedView committed;
-
-  /** How many entries were written in parts. Incremented after {@link #committed} is set. */
-  private final AtomicInteger entriesInParts = new AtomicInteger();
-
   private boolean isWhole;
   private boolean closed;
 
@@ -65,6 +51,7 @@ public final class Store implements AutoCloseable {
     this.options = options;
     this.storeLocation = storeLocation;
     this.open = storeLocation.open();
+    this.views = new ReadViews(() -> open);
     this.recent = new RowCache(open.newest(), options.rowCacheBytes());
   }
 
@@ -120,24 +107,13 @@ public final class Store implements AutoCloseable {
     long hash = write(batch, position);
     stateHash = hash;
     applied = position;
-    showNewest();
+    views.showNewest();
   }
 
   /** Writes the batch's current content, without making it visible to other readers. */
   private void writePart(Batch batch) {
-    if (committed == null) {
-      committed = new SharedView(open.view(() -> {}));
-      entriesInParts.incrementAndGet();
-    }
+    views.pinCommitted();
     var _ = write(batch, null);
-  }
-
-  private void showNewest() {
-    SharedView before = committed;
-    if (before != null) {
-      committed = null;
-      before.leave();
-    }
   }
 
   /**
@@ -167,7 +143,7 @@ public final class Store implements AutoCloseable {
       if (position == null) {
         StoreMetadata.writePart(writes);
       } else {
-        StoreMetadata.writeEnd(writes, position, sum.value(), committed != null);
+        StoreMetadata.writeEnd(writes, position, sum.value(), views.isPinned());
       }
       writes.commit();
     } catch (StoreException e) {
@@ -201,13 +177,7 @@ public final class Store implements AutoCloseable {
 
   /** A consistent view of what is committed now. Waits while the tables are being replaced. */
   public ReadView view() {
-    while (true) {
-      views.acquireUninterruptibly();
-      ReadView view = viewWithPermit();
-      if (view != null) {
-        return view;
-      }
-    }
+    return views.open();
   }
 
   /**
@@ -216,42 +186,7 @@ public final class Store implements AutoCloseable {
    * @return null if the tables are being replaced or the maximum number of views is open
    */
   public @Nullable ReadView viewAtOnce() {
-    while (takesPermitAtOnce()) {
-      ReadView view = viewWithPermit();
-      if (view != null) {
-        return view;
-      }
-    }
-    return null;
-  }
-
-  /**
-   * Respects the queue of waiters. Otherwise a thread that replaces the tables could never acquire
-   * all permits.
-   */
-  private boolean takesPermitAtOnce() {
-    try {
-      return views.tryAcquire(0, TimeUnit.SECONDS);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
-  /** Returns null and releases the permit if an entry in parts began or ended concurrently. */
-  private @Nullable ReadView viewWithPermit() {
-    int before = entriesInParts.get();
-    SharedView shown = committed;
-    ReadView view = shown == null ? open.view(views::release) : shown.share(views::release);
-    if (view == null) {
-      // The entry was committed just now.
-      views.release();
-    } else if (shown == null && before != entriesInParts.get()) {
-      // It may show a part of an entry that began meanwhile.
-      view.close();
-      return null;
-    }
-    return view;
+    return views.tryOpen();
   }
 
   /**
@@ -264,7 +199,7 @@ public final class Store implements AutoCloseable {
 
   /** Bytes that the tables take. Cheap: nothing is read. */
   public Size size() {
-    views.acquireUninterruptibly();
+    views.acquire();
     try {
       return open.size();
     } finally {
@@ -274,7 +209,7 @@ public final class Store implements AutoCloseable {
 
   /** Whether a view that was opened for a long scan should be closed now. Thread-safe. */
   public boolean isWaitingForViews() {
-    return views.hasQueuedThreads();
+    return views.hasWaiters();
   }
 
   /** Position of the entry that a view shows. */
@@ -297,7 +232,7 @@ public final class Store implements AutoCloseable {
 
   /** Runs a write while holding a view permit, so that the database stays open. */
   private void withoutReplacement(Runnable write) {
-    views.acquireUninterruptibly();
+    views.acquire();
     try {
       write.run();
     } finally {
@@ -386,9 +321,9 @@ public final class Store implements AutoCloseable {
   }
 
   private void replace(FileWork work) throws IOException {
-    takeAllViews();
+    views.acquireAll();
     try {
-      showNewest();
+      views.showNewest();
       open.close();
       // If the following steps fail, later calls get an exception.
       use(new NoTables(directory));
@@ -397,7 +332,7 @@ public final class Store implements AutoCloseable {
       load();
       dropLocalRows();
     } finally {
-      views.release(MAX_VIEWS);
+      views.releaseAll();
     }
   }
 
@@ -412,8 +347,8 @@ public final class Store implements AutoCloseable {
       return;
     }
     closed = true;
-    takeAllViews();
-    showNewest();
+    views.acquireAll();
+    views.showNewest();
     flushAtEnd();
     open.close();
   }
@@ -428,19 +363,6 @@ public final class Store implements AutoCloseable {
           "the entries applied last are not in {}: the next start repeats them",
           directory,
           e);
-    }
-  }
-
-  private void takeAllViews() {
-    // A reclaim holds a permit for its entire duration.
-    open.stopReclaiming();
-    try {
-      if (!views.tryAcquire(MAX_VIEWS, REPLACE_WAIT_SECONDS, TimeUnit.SECONDS)) {
-        throw new StoreException("views are still open after " + REPLACE_WAIT_SECONDS + " s");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new StoreException("interrupted while waiting for open views", e);
     }
   }
 

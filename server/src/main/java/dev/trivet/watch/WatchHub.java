@@ -1,15 +1,11 @@
 package dev.trivet.watch;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Change.KeysChanged;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,9 +14,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Fans the events of applied revisions out to watchers.
@@ -41,15 +34,11 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   /** Watches beyond this number are rejected. */
   public static final int MAX_WATCHES = 100_000;
 
-  /** The maximum number of sinks with buffered events, because each may hold its own copy. */
-  static final int MAX_UNFLUSHED = 512;
-
   /** The first revision that can have events: a fresh store is at 1. */
   private static final long FIRST_REVISION = 2;
 
-  private static final Logger LOG = LoggerFactory.getLogger(WatchHub.class);
   private static final int FEED_EVENTS = 16_384;
-  private static final int BATCH_EVENTS = 1_000;
+  static final int BATCH_EVENTS = 1_000;
 
   /**
    * After a batch is delivered, the next changes are batched for this long per affected watcher. A
@@ -74,11 +63,9 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
 
   // Confined to the dispatcher.
   private final SyncedWatches synced = new SyncedWatches();
-  private final List<Watch> unsynced = new ArrayList<>();
+  private final UnsyncedWatches unsynced;
+  private final Deliveries deliveries = new Deliveries();
   private final Recent recent = new Recent();
-
-  /** The watchers that were given the current batch; their sinks may still be buffering it. */
-  private final List<Watch> served = new ArrayList<>();
 
   /** The feed is not polled before this time. */
   private long pausedUntil;
@@ -99,6 +86,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   WatchHub(EventSource source, int feedEvents, LongSupplier nanos) {
     this.source = source;
     this.feed = new Feed(feedEvents);
+    this.unsynced = new UnsyncedWatches(source, recent, deliveries);
     this.nanos = nanos;
     this.pausedUntil = nanos.getAsLong();
   }
@@ -256,7 +244,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     admit();
     dismiss();
     boolean hasMore = follow();
-    hasMore |= catchUp();
+    hasMore |= unsynced.catchUp(seen, this::synchronize);
     return hasMore;
   }
 
@@ -272,7 +260,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
       }
       if (watch.isLate()) {
         // The feed may still hold the requested revision, but only by chance.
-        endCompacted(watch);
+        unsynced.endCompacted(watch);
       } else if (watch.next() > seen) {
         synchronize(watch);
       } else {
@@ -289,7 +277,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
       isAny = true;
     }
     if (isAny) {
-      unsynced.removeIf(Watch::isOver);
+      unsynced.removeEnded();
     }
   }
 
@@ -315,12 +303,12 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     recent.add(batch);
     Set<Watch> concerned = synced.concernedBy(batch);
     for (Watch watch : concerned) {
-      deliver(watch, batch);
+      deliveries.deliver(watch, batch);
       if (watch.next() <= batch.last()) {
         fallBehind(watch);
       }
     }
-    flush();
+    deliveries.flush();
     seen = Math.max(seen, batch.last());
     pausedUntil =
         nanos.getAsLong() + Math.min(GATHER_NANOS_MAX, GATHER_NANOS_EACH * concerned.size());
@@ -351,108 +339,5 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     synced.remove(watch);
     watch.markUnsynced(seen);
     unsynced.add(watch);
-  }
-
-  /** One batch for each unsynced watcher that is ready. True if there is more to do. */
-  private boolean catchUp() {
-    if (unsynced.isEmpty()) {
-      return false;
-    }
-    List<Watch> ready =
-        unsynced.stream()
-            .filter(Watch::isReady)
-            .sorted(Comparator.comparing(Watch::place))
-            .toList();
-    Batch batch = null;
-    boolean hasMore = false;
-    for (Watch watch : ready) {
-      // Earlier watchers in this round may have filled its stream.
-      if (!watch.isReady()) {
-        continue;
-      }
-      // Watchers are sorted: the batch that served the last one often serves the next.
-      if (batch == null || !watch.place().isBefore(batch.end())) {
-        flush();
-        batch = read(watch);
-      }
-      if (batch != null) {
-        deliver(watch, batch);
-      }
-      hasMore |= !watch.isOver();
-    }
-    flush();
-    for (Watch watch : unsynced) {
-      if (watch.next() > seen) {
-        synchronize(watch);
-      }
-    }
-    unsynced.removeIf(watch -> watch.next() > seen);
-    return hasMore && !unsynced.isEmpty();
-  }
-
-  /** Returns null if the watch has ended. */
-  private @Nullable Batch read(Watch watch) {
-    try {
-      WatchCursor watchCursor = watch.place();
-      List<KeysChanged> batch =
-          // The cache may still hold compacted history, which must no longer be delivered.
-          watchCursor.sub() > 0 || watchCursor.revision() <= source.compactedRevision()
-              ? List.of()
-              : recent.from(watchCursor.revision(), BATCH_EVENTS);
-      if (batch.isEmpty()) {
-        batch = source.read(watchCursor.revision(), watchCursor.sub(), BATCH_EVENTS);
-      }
-      if (batch.isEmpty()
-          || watchCursor.isBefore(
-              new WatchCursor(batch.getFirst().revision(), batch.getFirst().from()))) {
-        // Continuing would skip events.
-        throw ErrorCode.INTERNAL.exception(
-            "revision " + watch.next() + " cannot be read though " + seen + " is applied");
-      }
-      return new Batch(batch);
-    } catch (RuntimeException e) {
-      if (e instanceof TrivetException refusal && refusal.code() == ErrorCode.COMPACTED) {
-        endCompacted(watch);
-      } else {
-        // End only this watch: reads for the others may succeed.
-        LOG.error(
-            getMarker("WatchHub.a-watch-ends-at-revision"),
-            "A watch ends at revision {}",
-            watch.next(),
-            e);
-        watch.end(sink -> sink.onFailed(ErrorCode.INTERNAL.exception(e.toString(), e)));
-      }
-      return null;
-    }
-  }
-
-  private void endCompacted(Watch watch) {
-    long compacted = source.compactedRevision();
-    watch.end(sink -> sink.onCompacted(compacted));
-  }
-
-  private void flush() {
-    served.forEach(Watch::flush);
-    served.clear();
-  }
-
-  private void deliver(Watch watch, Batch batch) {
-    if (served.size() == MAX_UNFLUSHED) {
-      flush();
-    }
-    if (watch.isReady()) {
-      served.add(watch);
-      try {
-        watch.deliver(batch);
-      } catch (RuntimeException e) {
-        // One broken stream must not affect the others.
-        LOG.warn(
-            getMarker("WatchHub.a-watch-ends-its-sink-failed-at-revision"),
-            "A watch ends: its sink failed at revision {}",
-            watch.next(),
-            e);
-        watch.cancel();
-      }
-    }
   }
 }

@@ -142,7 +142,7 @@ final class ExtentFailuresTest {
       assertThat(Bytes.read(after, NEW, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
     }
     try (var files = Files.walk(real)) {
-      assertThat(files.filter(file -> file.toString().endsWith(LocalExtents.PART))).isEmpty();
+      assertThat(files.filter(file -> file.toString().endsWith(ExtentDirectory.PART))).isEmpty();
     }
   }
 }

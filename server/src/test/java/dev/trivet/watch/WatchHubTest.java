@@ -75,14 +75,14 @@ final class WatchHubTest {
     Interest counting = _ -> holding.add(watchers.stream().filter(Watcher::isUnflushed).count());
     try (WatchHub hub = new WatchHub(history)) {
       hub.begin();
-      for (int i = 0; i < 2 * WatchHub.MAX_UNFLUSHED + 1; i++) {
+      for (int i = 0; i < 2 * Deliveries.MAX_UNFLUSHED + 1; i++) {
         watchers.add(new Watcher(hub, 0, counting));
       }
 
       hub.onApplied(history.append(new Random(1)));
       var _ = hub.round();
 
-      assertThat(holding).allMatch(count -> count < WatchHub.MAX_UNFLUSHED);
+      assertThat(holding).allMatch(count -> count < Deliveries.MAX_UNFLUSHED);
       assertThat(watchers).allMatch(each -> each.calls() == 1).noneMatch(Watcher::isUnflushed);
     }
   }

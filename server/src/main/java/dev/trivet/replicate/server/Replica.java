@@ -30,28 +30,14 @@ import dev.trivet.replicate.membership.MembershipChanges;
 import dev.trivet.replicate.membership.RemovalDetector;
 import dev.trivet.replicate.propose.CommandGate;
 import dev.trivet.replicate.propose.GroupCommit;
-import dev.trivet.replicate.propose.PendingProposals;
 import dev.trivet.replicate.propose.RaftFailures;
-import dev.trivet.replicate.ratis.HardStateFile;
 import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RaftPeers;
-import dev.trivet.replicate.ratis.RaftSettings;
-import dev.trivet.replicate.ratis.RatisCheck;
-import dev.trivet.replicate.ratis.ReplayedSegments;
-import dev.trivet.replicate.ratis.TornTail;
-import dev.trivet.replicate.ratis.TrivetRpcType;
-import dev.trivet.replicate.ratis.UnappliedEntries;
 import dev.trivet.replicate.read.PeerClient;
 import dev.trivet.replicate.read.ReadBarriers;
 import dev.trivet.replicate.read.VoterQuorum;
-import dev.trivet.replicate.snapshot.LogRetention;
-import dev.trivet.replicate.snapshot.SnapshotSizeTrigger;
 import dev.trivet.replicate.transport.Appenders;
-import dev.trivet.replicate.transport.LeaderFailureDetector;
-import dev.trivet.replicate.transport.RaftTransport;
 import dev.trivet.state.StateMachine;
-import dev.trivet.store.Folders;
-import dev.trivet.store.Store;
 import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -59,23 +45,11 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftClientRequest;
-import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.ServerFactory;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,11 +67,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   private final RaftServer server;
   private final RaftServer.Division division;
 
-  /**
-   * The division again, called directly. The server's method would pass the call to another thread.
-   */
-  private final RaftClientAsynchronousProtocol here;
-
   private final ReplicatedState replicated;
   private final AppliedIndex applied;
   private final HashHistory hashes;
@@ -112,8 +81,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   private final DigestComparison digests;
   private final ReplicaWatchdog replicaWatchdog;
   private final StalledDiskMonitor stalledDiskMonitor;
-  private final ClientId client = ClientId.randomId();
-  private final AtomicLong lastCall = new AtomicLong();
 
   /** Cached, because every write and read needs it and it rarely changes. */
   private volatile @Nullable Leader lastLeader;
@@ -122,27 +89,25 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
 
   private Replica(
       ReplicaConfig config,
-      RaftServer server,
-      RaftServer.Division division,
-      Behind behind,
+      StartedRaft raft,
+      StateMachine state,
       PeerNetwork peers,
       PendingJoins pendingJoins,
       Duration watchEvery) {
     this.config = config;
-    this.server = server;
-    this.division = division;
-    this.here = (RaftClientAsynchronousProtocol) division;
-    this.replicated = behind.replicated;
-    this.applied = behind.applied;
-    this.hashes = behind.hashes;
+    this.server = raft.server();
+    this.division = raft.division();
+    this.replicated = raft.replicated();
+    this.applied = raft.applied();
+    this.hashes = raft.hashes();
     this.peerClient = new PeerClient(peers, this::testimony);
     this.barriers =
         new ReadBarriers(new VoterQuorum.OfRatis(division, peerClient), NetworkLoops::afterwards);
-    this.appenders = behind.appenders;
-    this.gate = behind.gate;
+    this.appenders = raft.appenders();
+    this.gate = new CommandGate(state::featureLevel, config.initialFeatureLevel());
     this.groupCommit =
         new GroupCommit(
-            this::append,
+            new RaftEntrySink(division, replicated),
             NetworkLoops.one(),
             new GroupCommit.Clocks(clock, System::nanoTime),
             PATIENCE,
@@ -154,7 +119,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
                 division,
                 pendingJoins,
                 config,
-                new JournalBarrier(this, behind.store)::closeAll),
+                new JournalBarrier(this, state.store())::closeAll),
             peerClient,
             this::leadership,
             this::readBarrier);
@@ -167,15 +132,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     this.stalledDiskMonitor =
         new StalledDiskMonitor(division, appenders, membership::transferLeadership);
   }
-
-  /** The state machine and the components that the replica builds before Raft starts. */
-  private record Behind(
-      ReplicatedState replicated,
-      AppliedIndex applied,
-      HashHistory hashes,
-      Appenders appenders,
-      CommandGate gate,
-      Store store) {}
 
   /**
    * Starts the replica from its data directory.
@@ -222,68 +178,24 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
       ReplicaObservers observers,
       ReplicaTimings replicaTimings)
       throws IOException {
-    RatisCheck.requireTestedVersion();
-    HardStateFile.check(config.dataDirectory());
-    TornTail.cut(config.dataDirectory(), state.store().applied().index());
-    AppliedIndex applied = new AppliedIndex();
-    HashHistory hashes = new HashHistory(state.store());
     MembershipListener membership =
         members -> {
           pendingJoins.onMembers(members);
           observers.membership().onMembers(members);
         };
-    ReplicatedState replicated =
-        new ReplicatedState(
-            state,
-            new ReplicaObservers(observers.applied(), membership, observers.onFatal()),
-            hashes,
-            applied,
-            Folders::sync,
-            new SnapshotSizeTrigger(replicaTimings.snapshotEveryBytes()),
-            new LogRetention(replicaTimings.retainedLogBytes()));
-    RaftGroup group = RaftPeers.group(config.clusterId(), config.voters());
-    Parameters parameters = new Parameters();
-    LeaderFailureDetector leaderFailureDetector = new LeaderFailureDetector(config.electionMin());
-    Appenders appenders = new Appenders(peers, observers.applied(), leaderFailureDetector);
-    var _ =
-        parameters.put(
-            TrivetRpcType.TRANSPORT,
-            new RaftTransport(config, replicated, appenders, leaderFailureDetector),
-            ServerFactory.class);
-    RaftServer server =
-        RaftServer.newBuilder()
-            .setServerId(RaftPeers.id(config.self()))
-            .setGroup(group)
-            .setProperties(RaftSettings.of(config, replicaTimings))
-            .setParameters(parameters)
-            .setStateMachine(replicated)
-            .setOption(RaftStorage.StartupOption.RECOVER)
-            .build();
-    long lastClosed = ReplayedSegments.lastClosed(config.dataDirectory());
-    server.start();
-    RaftServer.Division division = server.getDivision(group.getGroupId());
-    ReplayedSegments.release(division, lastClosed);
-    replicated.entries().afterEach(UnappliedEntries.forgetting(division));
-    replicated.writer().follow(division);
-    Replica replica =
-        new Replica(
+    StartedRaft raft =
+        StartedRaft.start(
             config,
-            server,
-            division,
-            new Behind(
-                replicated,
-                applied,
-                hashes,
-                appenders,
-                new CommandGate(state::featureLevel, config.initialFeatureLevel()),
-                state.store()),
+            state,
             peers,
-            pendingJoins,
-            replicaTimings.watchEvery());
+            new ReplicaObservers(observers.applied(), membership, observers.onFatal()),
+            replicaTimings);
+    Replica replica =
+        new Replica(config, raft, state, peers, pendingJoins, replicaTimings.watchEvery());
     membership.onMembers(replica.members());
-    replicated.followLeader(
+    replica.replicated.followLeader(
         () -> replica.peerClient.leaderChanged(() -> replica.leadership().leader()));
-    leaderFailureDetector.follow(server, replica.division);
+    raft.leaderFailureDetector().follow(replica.server, replica.division);
     replica.groupCommit.start();
     replica.replicaWatchdog.start();
     replica.stalledDiskMonitor.start(NetworkLoops.one());
@@ -491,41 +403,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
 
   String peerId() {
     return RaftPeers.id(config.self()).toString();
-  }
-
-  private CompletableFuture<Void> append(PendingProposals pendingProposals, byte[] entry) {
-    long call = lastCall.incrementAndGet();
-    RaftClientRequest request = request(call, UnsafeByteOperations.unsafeWrap(entry));
-    replicated.offer(call, pendingProposals);
-    CompletableFuture<RaftClientReply> reply;
-    try {
-      reply = here.submitClientRequestAsync(request);
-    } catch (IOException | RuntimeException e) {
-      reply = CompletableFuture.failedFuture(e);
-    }
-    return RaftFailures.unwrapped(
-        reply.handle(
-            (answer, failure) -> {
-              replicated.withdraw(call);
-              Throwable cause =
-                  failure == null ? answer.getException() : RaftFailures.cause(failure);
-              if (cause != null) {
-                throw RaftFailures.graded(cause, pendingProposals);
-              }
-              return null;
-            }));
-  }
-
-  private RaftClientRequest request(long call, ByteString content) {
-    return RaftClientRequest.newBuilder()
-        .setClientId(client)
-        .setServerId(division.getId())
-        // getGroup fails while a learner is promoted, because that member is then listed twice.
-        .setGroupId(division.getMemberId().getGroupId())
-        .setCallId(call)
-        .setMessage(Message.valueOf(content))
-        .setType(RaftClientRequest.writeRequestType())
-        .build();
   }
 
   /** Stops proposing, then Raft. What is in flight fails with {@code OUTCOME_UNKNOWN}. */
