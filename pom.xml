@@ -46,6 +46,7 @@
     <netty.version>4.2.17.Final</netty.version>
     <slf4j.version>2.0.17</slf4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <nimbus-jose.version>10.10</nimbus-jose.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.8.0</prometheus.version>
     <commons-compress.version>1.28.0</commons-compress.version>
@@ -234,6 +235,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose.version}</version>
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>

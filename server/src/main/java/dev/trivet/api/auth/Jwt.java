@@ -1,14 +1,17 @@
 package dev.trivet.api.auth;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.StringValue;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
-import com.google.protobuf.util.JsonFormat;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.Payload;
+import com.nimbusds.jose.util.Base64URL;
+import java.text.ParseException;
 import java.util.Base64;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +27,6 @@ record Jwt(String user, long authRevision, long startsMillis, long endsMillis) {
   private static final int MAX_LETTERS = 8_192;
 
   private static final double MILLIS = 1_000;
-  private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
-  private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
 
   boolean isValidAt(long millis) {
     return startsMillis <= millis && millis < endsMillis;
@@ -33,13 +34,13 @@ record Jwt(String user, long authRevision, long startsMillis, long endsMillis) {
 
   /** The signed token. The expiry is written in whole seconds. */
   String signedBy(JwtKey key) {
-    String content =
-        encode("{\"alg\":\"" + key.algorithm() + "\",\"typ\":\"JWT\"}")
-            + "."
-            + encode(
-                "{\"exp\":%d,\"revision\":%d,\"username\":%s}"
-                    .formatted(endsMillis / 1_000, authRevision, quoted(user)));
-    return content + "." + ENCODER.encodeToString(key.sign(content.getBytes(US_ASCII)));
+    JWSHeader header =
+        new JWSHeader.Builder(JWSAlgorithm.parse(key.algorithm())).type(JOSEObjectType.JWT).build();
+    Map<String, Object> claims =
+        new TreeMap<>(
+            Map.of("exp", endsMillis / 1_000, "revision", authRevision, "username", user));
+    byte[] content = new JWSObject(header, new Payload(claims)).getSigningInput();
+    return new String(content, US_ASCII) + "." + Base64URL.encode(key.sign(content));
   }
 
   /**
@@ -47,69 +48,46 @@ record Jwt(String user, long authRevision, long startsMillis, long endsMillis) {
    * key's algorithm, whichever one the token names. Does not check the validity period.
    */
   static @Nullable Jwt of(String token, JwtKey key) {
-    int first = token.indexOf('.');
-    int second = token.indexOf('.', first + 1);
-    if (token.length() > MAX_LETTERS || second < 0 || token.indexOf('.', second + 1) >= 0) {
-      return null;
-    }
     try {
-      Struct header = decode(token.substring(0, first));
-      // No critical header extension is supported, so reject all (RFC 7515, 4.1.11).
-      if (!text(header, "alg").equals(key.algorithm()) || header.containsFields("crit")) {
+      // The signature comes first, so that no unauthenticated JSON is parsed.
+      if (token.length() > MAX_LETTERS || !isSigned(token, key)) {
         return null;
       }
-      byte[] signature = DECODER.decode(token.substring(second + 1));
-      return key.isRight(token.substring(0, second).getBytes(US_ASCII), signature)
-          ? of(decode(token.substring(first + 1, second)))
-          : null;
-    } catch (IllegalArgumentException | InvalidProtocolBufferException _) {
+      JWSObject parsed = JWSObject.parse(token);
+      JWSHeader header = parsed.getHeader();
+      // No critical header extension is supported, so reject all (RFC 7515, 4.1.11).
+      if (!header.getAlgorithm().getName().equals(key.algorithm())
+          || header.getCriticalParams() != null) {
+        return null;
+      }
+      Map<String, Object> claims = parsed.getPayload().toJSONObject();
+      return claims == null ? null : of(claims);
+    } catch (IllegalArgumentException | ParseException _) {
       return null;
     }
   }
 
-  private static @Nullable Jwt of(Struct claims) {
-    String user = text(claims, "username");
-    Double revision = number(claims, "revision");
-    Double ends = number(claims, "exp");
-    Double starts = number(claims, "nbf");
-    if (user.isEmpty() || revision == null || ends == null) {
-      return null;
+  private static @Nullable Jwt of(Map<String, Object> claims) {
+    if (claims.get("username") instanceof String user
+        && !user.isEmpty()
+        && claims.get("revision") instanceof Number revision
+        && claims.get("exp") instanceof Number ends
+        && claims.getOrDefault("nbf", Double.NEGATIVE_INFINITY) instanceof Number starts) {
+      return new Jwt(
+          user,
+          revision.longValue(),
+          (long) (starts.doubleValue() * MILLIS),
+          (long) (ends.doubleValue() * MILLIS));
     }
-    if (starts == null && claims.containsFields("nbf")) {
-      return null;
-    }
-    return new Jwt(
-        user,
-        revision.longValue(),
-        starts == null ? Long.MIN_VALUE : (long) (starts * MILLIS),
-        (long) (ends * MILLIS));
+    return null;
   }
 
-  private static String text(Struct of, String name) {
-    Value value = of.getFieldsOrDefault(name, Value.getDefaultInstance());
-    return value.hasStringValue() ? value.getStringValue() : "";
-  }
-
-  private static @Nullable Double number(Struct of, String name) {
-    Value value = of.getFieldsOrDefault(name, Value.getDefaultInstance());
-    return value.hasNumberValue() ? value.getNumberValue() : null;
-  }
-
-  private static Struct decode(String part) throws InvalidProtocolBufferException {
-    Struct.Builder parsed = Struct.newBuilder();
-    JsonFormat.parser().merge(new String(DECODER.decode(part), UTF_8), parsed);
-    return parsed.build();
-  }
-
-  private static String encode(String json) {
-    return ENCODER.encodeToString(json.getBytes(UTF_8));
-  }
-
-  private static String quoted(String text) {
-    try {
-      return JsonFormat.printer().print(StringValue.of(text));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a string has no JSON", e);
-    }
+  /** Uses the JDK's Base64 decoder, because that of Nimbus skips illegal characters. */
+  private static boolean isSigned(String token, JwtKey key) {
+    int dot = token.lastIndexOf('.');
+    return dot > 0
+        && key.isRight(
+            token.substring(0, dot).getBytes(US_ASCII),
+            Base64.getUrlDecoder().decode(token.substring(dot + 1)));
   }
 }

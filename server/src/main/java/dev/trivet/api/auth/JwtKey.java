@@ -1,13 +1,8 @@
 package dev.trivet.api.auth;
 
 import dev.trivet.errors.ErrorCode;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.Signature;
-import java.security.SignatureException;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +24,7 @@ public sealed interface JwtKey {
   /** A shared secret. */
   record Secret(JwtMethod method, SecretKeySpec key) implements JwtKey {
     static Secret of(JwtMethod method, byte[] secret) {
-      return new Secret(method, new SecretKeySpec(secret, method.mac()));
+      return new Secret(method, new SecretKeySpec(secret, "HMAC"));
     }
 
     @Override
@@ -39,19 +34,13 @@ public sealed interface JwtKey {
 
     @Override
     public byte[] sign(byte[] text) {
-      try {
-        Mac mac = Mac.getInstance(method.mac());
-        mac.init(key);
-        return mac.doFinal(text);
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("every Java has " + method.mac(), e);
-      }
+      return method.sign(key, text);
     }
 
     /** Compares in constant time. */
     @Override
     public boolean isRight(byte[] text, byte[] signature) {
-      return MessageDigest.isEqual(sign(text), signature);
+      return method.verify(key, text, signature);
     }
 
     /** Does not reveal the key. */
@@ -78,29 +67,12 @@ public sealed interface JwtKey {
       if (signing == null) {
         throw ErrorCode.AUTH_VERIFY_ONLY.exception();
       }
-      try {
-        Signature signature = method.signature();
-        signature.initSign(signing);
-        signature.update(text);
-        return signature.sign();
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("a key that has signed before does not", e);
-      }
+      return method.sign(signing, text);
     }
 
     @Override
     public boolean isRight(byte[] text, byte[] signature) {
-      try {
-        Signature check = method.signature();
-        check.initVerify(verifying);
-        check.update(text);
-        return check.verify(signature);
-      } catch (SignatureException _) {
-        // The signature is malformed or has the wrong length.
-        return false;
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("a key that has verified before does not", e);
-      }
+      return method.verify(verifying, text, signature);
     }
 
     /** Does not reveal the keys. */

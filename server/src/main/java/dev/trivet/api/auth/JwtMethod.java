@@ -1,18 +1,29 @@
 package dev.trivet.api.auth;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
+import com.nimbusds.jose.util.Base64URL;
 import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.Signature;
+import java.security.SignatureException;
 import java.security.interfaces.ECKey;
+import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
-import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.NamedParameterSpec;
-import java.security.spec.PSSParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a token is signed.
+ * How a token is signed. Nimbus JOSE implements the algorithms, except EdDSA: it would need Google
+ * Tink for that, which the JDK makes unnecessary.
  *
  * <p>Source: RFC 7518, 3.1, and RFC 8037, 3.1: the constants' names are those of the header's
  * {@code alg}.
@@ -24,9 +35,9 @@ enum JwtMethod {
   RS256(Family.RSA, 256),
   RS384(Family.RSA, 384),
   RS512(Family.RSA, 512),
-  PS256(Family.RSA_PSS, 256),
-  PS384(Family.RSA_PSS, 384),
-  PS512(Family.RSA_PSS, 512),
+  PS256(Family.RSA, 256),
+  PS384(Family.RSA, 384),
+  PS512(Family.RSA, 512),
   ES256(Family.CURVE, 256),
   ES384(Family.CURVE, 384),
   ES512(Family.CURVE, 512),
@@ -37,7 +48,6 @@ enum JwtMethod {
   private enum Family {
     SECRET,
     RSA,
-    RSA_PSS,
     CURVE,
     EDWARDS
   }
@@ -60,37 +70,54 @@ enum JwtMethod {
     return digestBits / 8;
   }
 
-  /** The MAC algorithm for a shared secret. */
-  String mac() {
-    return "HmacSHA" + digestBits;
+  /** Signs with a secret or a private key that suits this algorithm. */
+  byte[] sign(Key key, byte[] text) {
+    try {
+      return switch (family) {
+        case SECRET -> new MACSigner(key.getEncoded()).sign(header(), text).decode();
+        case RSA -> new RSASSASigner((PrivateKey) key).sign(header(), text).decode();
+        case CURVE -> new ECDSASigner((ECPrivateKey) key).sign(header(), text).decode();
+        case EDWARDS -> {
+          Signature signer = Signature.getInstance("Ed25519");
+          signer.initSign((PrivateKey) key);
+          signer.update(text);
+          yield signer.sign();
+        }
+      };
+    } catch (GeneralSecurityException | JOSEException e) {
+      throw new IllegalStateException("failed to sign with " + this, e);
+    }
   }
 
-  /** An uninitialized signature for a key pair. */
-  Signature signature() throws GeneralSecurityException {
-    return switch (family) {
-      case SECRET -> throw new IllegalStateException(this + " has no pair of keys");
-      case RSA -> Signature.getInstance("SHA" + digestBits + "withRSA");
-      case RSA_PSS -> {
-        Signature signature = Signature.getInstance("RSASSA-PSS");
-        signature.setParameter(
-            new PSSParameterSpec(
-                "SHA-" + digestBits,
-                "MGF1",
-                new MGF1ParameterSpec("SHA-" + digestBits),
-                digestBits / 8,
-                PSSParameterSpec.TRAILER_FIELD_BC));
-        yield signature;
+  /** Verifies with a secret or a public key that suits this algorithm. */
+  boolean verify(Key key, byte[] text, byte[] signature) {
+    try {
+      if (family == Family.EDWARDS) {
+        Signature verifier = Signature.getInstance("Ed25519");
+        verifier.initVerify((PublicKey) key);
+        verifier.update(text);
+        return verifier.verify(signature);
       }
-      case CURVE -> Signature.getInstance("SHA" + digestBits + "withECDSAinP1363Format");
-      case EDWARDS -> Signature.getInstance("Ed25519");
-    };
+      return new DefaultJWSVerifierFactory()
+          .createJWSVerifier(header(), key)
+          .verify(header(), text, Base64URL.encode(signature));
+    } catch (SignatureException _) {
+      // The signature is malformed or has the wrong length.
+      return false;
+    } catch (GeneralSecurityException | JOSEException e) {
+      throw new IllegalStateException("failed to verify with " + this, e);
+    }
+  }
+
+  private JWSHeader header() {
+    return new JWSHeader(JWSAlgorithm.parse(name()));
   }
 
   /** Describes the required key if this one is unsuitable; otherwise null. */
   @Nullable String wants(Key key) {
     return switch (family) {
       case SECRET -> "a secret";
-      case RSA, RSA_PSS ->
+      case RSA ->
           key instanceof RSAKey rsa && rsa.getModulus().bitLength() >= MIN_RSA_BITS
               ? null
               : "an RSA key of %d bits or more".formatted(MIN_RSA_BITS);

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("slow")
@@ -59,6 +61,28 @@ final class JwtTest {
             .isEqualTo(signing.equals(verifying) ? ALICE : null);
       }
     }
+  }
+
+  /** Release 0.2.0 signed these. Each row has the method, the secret or public key, and a token. */
+  @ParameterizedTest(name = "{0}")
+  @CsvFileSource(resources = "released-tokens.csv")
+  void aTokenOfAnOlderNodeIsAcceptedOnlyWithItsSignature(
+      JwtMethod method, String encodedKey, String token) throws Exception {
+    Path file =
+        Files.writeString(
+            folder.resolve("released"),
+            method.isSecret()
+                ? encodedKey
+                : "-----BEGIN PUBLIC KEY-----\n" + encodedKey + "\n-----END PUBLIC KEY-----\n");
+    JwtKey key =
+        KeyFiles.key(
+            "jwt,sign-method=%s,%s-key=%s"
+                .formatted(method, method.isSecret() ? "priv" : "pub", file));
+    String unsigned = token.substring(0, token.lastIndexOf('.') + 1);
+
+    assertThat(Jwt.of(token, key)).isEqualTo(ALICE);
+    assertThat(Jwt.of(unsigned, key)).isNull();
+    assertThat(Jwt.of(unsigned + "A".repeat(token.length() - unsigned.length()), key)).isNull();
   }
 
   @Test
