@@ -1,15 +1,5 @@
 package dev.trivet.api.port.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelHandler.Sharable;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
-import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http.FullHttpResponse;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -18,14 +8,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * leaves the request's outcome unknown. One response is always sent, however large. Chunked
  * responses are not counted, because their producers observe backpressure.
  */
-@Sharable
-final class UnreadResponses extends ChannelOutboundHandlerAdapter {
+final class UnreadResponses {
   /** Smaller ones are bounded by the number of connections. */
   private static final int SMALL_BYTES = 4 << 10;
 
-  private static final byte[] REFUSAL =
-      "too many unread responses are buffered; this request may have been applied\n"
-          .getBytes(UTF_8);
+  static final HttpReply REJECTION =
+      HttpReply.text(
+          503, "too many unread responses are buffered; this request may have been applied\n");
 
   private final long mostBytes;
   private final AtomicLong waiting = new AtomicLong();
@@ -34,25 +23,22 @@ final class UnreadResponses extends ChannelOutboundHandlerAdapter {
     this.mostBytes = mostBytes;
   }
 
-  @Override
-  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (!(message instanceof FullHttpResponse answer)
-        || answer.content().readableBytes() <= SMALL_BYTES) {
-      var _ = context.write(message, promise);
-      return;
+  /** Counts a response until {@link #release}. Returns false if it exceeds the limit. */
+  boolean tryReserve(int bytes) {
+    if (bytes <= SMALL_BYTES) {
+      return true;
     }
-    int size = answer.content().readableBytes();
-    long all = waiting.addAndGet(size);
-    if (all == size || all <= mostBytes) {
-      var _ = context.write(answer, promise.unvoid().addListener(_ -> waiting.addAndGet(-size)));
-      return;
+    long all = waiting.addAndGet(bytes);
+    if (all == bytes || all <= mostBytes) {
+      return true;
     }
-    waiting.addAndGet(-size);
-    FullHttpResponse refusal = answer.replace(Unpooled.wrappedBuffer(REFUSAL));
-    refusal.setStatus(HttpResponseStatus.SERVICE_UNAVAILABLE);
-    refusal.headers().set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
-    refusal.headers().set(HttpHeaderNames.CONTENT_LENGTH, REFUSAL.length);
-    answer.release();
-    var _ = context.write(refusal, promise);
+    release(bytes);
+    return false;
+  }
+
+  void release(int bytes) {
+    if (bytes > SMALL_BYTES) {
+      waiting.addAndGet(-bytes);
+    }
   }
 }

@@ -11,14 +11,15 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
+import io.netty.handler.flow.FlowControlHandler;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
@@ -84,9 +85,11 @@ final class WebSocketUpgrade {
   static void accept(ChannelHandlerContext context, HttpCall call, WebSocketConnection connection) {
     var _ = context.writeAndFlush(response(call));
     ChannelPipeline pipeline = context.pipeline();
-    pipeline.remove(HttpServerKeepAliveHandler.class);
-    pipeline.remove(HttpBodies.class);
-    String codec = pipeline.context(HttpServerCodec.class).name();
+    context.channel().config().setAutoRead(false);
+    pipeline.remove(HttpResponseEncoder.class);
+    String codec = pipeline.context(HttpRequestDecoder.class).name();
+    // Holds messages back until the handler requests them.
+    pipeline.addAfter(codec, null, new FlowControlHandler());
     WebSocketInboundBytes counter = new WebSocketInboundBytes(InboundLimits.of(context.channel()));
     pipeline.addAfter(codec, null, counter.completions());
     pipeline.addAfter(codec, null, new WebSocketFrameAggregator(InboundLimits.MAX_BODY_BYTES));

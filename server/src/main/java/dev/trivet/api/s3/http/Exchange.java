@@ -1,6 +1,7 @@
 package dev.trivet.api.s3.http;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.http.HttpConnection;
 import dev.trivet.api.s3.errors.S3Error;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -35,7 +36,7 @@ public final class Exchange {
   /** Response bytes that may wait for the socket. A larger write waits for all earlier ones. */
   private static final int WINDOW_BYTES = 512 << 10;
 
-  private final Connection connection;
+  private final HttpConnection connection;
   private final Channel channel;
   private final HttpRequest head;
   private final boolean isSecure;
@@ -52,14 +53,9 @@ public final class Exchange {
   private long receivedBytes;
   private long sentBytes;
 
-  Exchange(
-      Connection connection,
-      Channel channel,
-      HttpRequest head,
-      boolean isSecure,
-      Duration idleTimeout) {
+  Exchange(HttpConnection connection, HttpRequest head, boolean isSecure, Duration idleTimeout) {
     this.connection = connection;
-    this.channel = channel;
+    this.channel = connection.context().channel();
     this.head = head;
     this.isSecure = isSecure;
     this.body =
@@ -211,7 +207,7 @@ public final class Exchange {
           new DefaultLastHttpContent(bytes),
           () -> {
             window.release(permits);
-            connection.onResponseWritten(isReused);
+            finish(isReused);
           });
     } else {
       send(new DefaultHttpContent(bytes), () -> window.release(permits));
@@ -272,15 +268,24 @@ public final class Exchange {
 
   private void sendLast(Object part) {
     boolean isReused = isKeepAlive;
-    send(part, () -> connection.onResponseWritten(isReused));
+    send(part, () -> finish(isReused));
   }
 
   private void send(Object part, Runnable onWritten) {
     channel.eventLoop().execute(() -> connection.write(part, onWritten));
   }
 
-  boolean isResponseComplete() {
-    return isResponseStarted && remainingBytes == 0;
+  /** Called on the event loop, once the response is written. */
+  private void finish(boolean isReused) {
+    body.discard();
+    connection.finish(isReused);
+  }
+
+  /** Closes the connection, so that the client does not wait for the rest of the response. */
+  void closeUnlessComplete() {
+    if (!isResponseStarted || remainingBytes > 0) {
+      var _ = channel.close();
+    }
   }
 
   RequestBody requestBody() {

@@ -1,5 +1,11 @@
 package dev.trivet.api.s3.http;
 
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.api.http.HttpConnection;
+import dev.trivet.api.http.HttpConnectionGroup;
+import dev.trivet.api.http.HttpSettings;
+import dev.trivet.api.http.RequestHandler;
 import dev.trivet.peer.NetworkLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -8,12 +14,9 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpRequestDecoder;
-import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -29,12 +32,13 @@ public final class HttpServer implements AutoCloseable {
   private static final int MAX_REQUEST_LINE_BYTES = 16 << 10;
 
   private static final int MAX_HEADER_BYTES = 16 << 10;
+  private static final int MAX_QUEUED_MESSAGES = 256;
   private static final int MAX_PIECE_BYTES = 64 << 10;
   private static final WriteBufferWaterMark WRITE_BUFFER =
       new WriteBufferWaterMark(256 << 10, 384 << 10);
   private static final long CLOSE_SECONDS = 5;
 
-  private final ChannelGroup connections = new DefaultChannelGroup(NetworkLoops.one(), true);
+  private final HttpConnectionGroup connections;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("s3-request-", 0).factory());
   private final @Nullable SslContext tls;
@@ -51,6 +55,20 @@ public final class HttpServer implements AutoCloseable {
     this.tls = tls;
     this.limits = limits;
     this.handler = handler;
+    HttpDecoderConfig decoding =
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(MAX_REQUEST_LINE_BYTES)
+            .setMaxHeaderSize(MAX_HEADER_BYTES)
+            .setMaxChunkSize(MAX_PIECE_BYTES);
+    this.connections =
+        new HttpConnectionGroup(
+            new HttpSettings(
+                limits.maxConnections(),
+                MAX_QUEUED_MESSAGES,
+                limits.idleTimeout(),
+                limits.idleTimeout(),
+                decoding,
+                getMarker("Connection.closing-the-s3-connection")));
   }
 
   /** Binds the address and returns the port, which is chosen freely if the address has port 0. */
@@ -80,25 +98,14 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private void accept(SocketChannel channel) {
-    if (connections.size() >= limits.maxConnections()) {
-      var _ = channel.close();
-      return;
+    if (connections.accept(channel.pipeline().lastContext(), this::newRequest) && tls != null) {
+      channel.pipeline().addFirst(tls.newHandler(channel.alloc(), threads));
     }
-    connections.add(channel);
-    if (tls != null) {
-      channel.pipeline().addLast(tls.newHandler(channel.alloc(), threads));
-    }
-    HttpDecoderConfig decoding =
-        new HttpDecoderConfig()
-            .setMaxInitialLineLength(MAX_REQUEST_LINE_BYTES)
-            .setMaxHeaderSize(MAX_HEADER_BYTES)
-            .setMaxChunkSize(MAX_PIECE_BYTES);
-    channel
-        .pipeline()
-        .addLast(
-            new HttpRequestDecoder(decoding),
-            new HttpResponseEncoder(),
-            new Connection(channel, tls != null, limits.idleTimeout(), threads, handler));
+  }
+
+  private RequestHandler newRequest(HttpConnection connection, HttpRequest head) {
+    return new BlockingRequest(
+        new Exchange(connection, head, tls != null, limits.idleTimeout()), threads, handler);
   }
 
   /** Closes all connections and waits for the requests in progress to stop. */
@@ -108,7 +115,7 @@ public final class HttpServer implements AutoCloseable {
     if (bound != null) {
       bound.close().awaitUninterruptibly();
     }
-    connections.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+    connections.close();
     threads.shutdownNow();
     try {
       var _ = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
