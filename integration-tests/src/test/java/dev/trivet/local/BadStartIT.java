@@ -115,7 +115,7 @@ final class BadStartIT {
       byte[] damaged = good.clone();
       damaged[good.length / 2] ^= 1;
       Files.write(identity, damaged);
-      assertRefused(node, ErrorCode.DATA_CORRUPT, "does not have its checksum");
+      assertRefused(node, ErrorCode.DATA_CORRUPT, "fails its checksum");
 
       Files.write(identity, good);
       Path manifest;

@@ -50,7 +50,7 @@ final class ForeignFolderIT {
             .untilAsserted(
                 () ->
                     assertThat(Files.readString(foreign.logFile()))
-                        .contains("is of another cluster than this node's data folder"));
+                        .contains("to another cluster than this node's data directory"));
         assertThat(foreign.isReady()).isFalse();
         for (NodeProcess node : ours.nodes().subList(0, 2)) {
           put(node, OURS);

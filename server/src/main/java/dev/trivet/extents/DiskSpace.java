@@ -157,7 +157,9 @@ public final class DiskSpace {
             && usage.freeBytes() - bytes >= Math.max(usage.reserveBytes() / 2, MIN_FREE_BYTES);
     if (usage.aboveHardLimit() < bytes && !fitsInReserve) {
       throw ErrorCode.NO_SPACE.exception(
-          "the disk has " + usage.freeBytes() + " bytes free, which are kept for keys and the log");
+          "the disk has "
+              + usage.freeBytes()
+              + " bytes free, which are reserved for keys and the log");
     }
   }
 }

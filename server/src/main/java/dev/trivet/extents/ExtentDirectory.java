@@ -84,7 +84,7 @@ final class ExtentDirectory {
           });
       disk.sync(() -> Folders.sync(root));
     } catch (IOException e) {
-      throw Disk.failure("making the folder " + shard, e);
+      throw Disk.failure("creating the directory " + shard, e);
     }
     shards.add(shard);
   }
@@ -109,7 +109,7 @@ final class ExtentDirectory {
     } catch (NoSuchFileException _) {
       return null;
     } catch (IOException e) {
-      throw Disk.failure("asking for the age of extent " + id, e);
+      throw Disk.failure("reading the age of extent " + id, e);
     }
   }
 
@@ -147,7 +147,7 @@ final class ExtentDirectory {
       if (id == null) {
         LocalExtents.LOG.warn(
             getMarker("LocalExtents.is-none-of-ours-and-left-alone"),
-            "{} is none of ours and left alone",
+            "ignoring the unknown file {}",
             file);
       } else if (name.endsWith(PART)) {
         Files.delete(file);

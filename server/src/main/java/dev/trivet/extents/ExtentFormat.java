@@ -133,8 +133,7 @@ final class ExtentFormat {
         || payloadBytes > MAX_PAYLOAD_BYTES
         || HEADER_BYTES + payloadBytes + trailerBytes(version, payloadBytes) != fileBytes) {
       throw corrupt(
-          id,
-          "its file has " + fileBytes + " bytes, its tail tells of " + payloadBytes + " inside");
+          id, "its file has " + fileBytes + " bytes, its trailer a payload of " + payloadBytes);
     }
     return payloadBytes;
   }

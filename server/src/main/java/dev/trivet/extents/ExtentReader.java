@@ -110,7 +110,7 @@ final class ExtentReader implements AutoCloseable {
   private void requireRange(long offset, long length) {
     if (offset < 0 || length < 0 || offset > size - length) {
       throw ErrorCode.INVALID_RANGE.exception(
-          "the extent has " + size + " bytes, asked were " + length + " at " + offset);
+          "the extent has " + size + " bytes; requested " + length + " at " + offset);
     }
   }
 

@@ -206,7 +206,7 @@ public final class Scrubber implements AutoCloseable {
     } catch (TrivetException e) {
       LOG.debug(
           getMarker("Scrubber.extent-does-not-tell-its-age"),
-          "extent {} does not tell its age",
+          "failed to read the age of extent {}",
           id,
           e);
       return true;

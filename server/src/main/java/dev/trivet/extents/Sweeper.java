@@ -305,7 +305,7 @@ public final class Sweeper implements AutoCloseable {
       // A file of unknown age is retained.
       LOG.warn(
           getMarker("Sweeper.the-file-of-extent-does-not-tell-its-age"),
-          "the file of extent {} does not tell its age: {}",
+          "failed to read the file time of extent {}: {}",
           id,
           e.getMessage());
       return false;
@@ -323,7 +323,7 @@ public final class Sweeper implements AutoCloseable {
       }
       LOG.warn(
           getMarker("Sweeper.extent-does-not-tell-its-age"),
-          "extent {} does not tell its age: {}",
+          "failed to read the age of extent {}: {}",
           id,
           e.getMessage());
       return Long.MAX_VALUE;

@@ -51,7 +51,7 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
       appendOrCatchUp(request);
       isFailing = false;
     } catch (IOException e) {
-      // Mounts go on with the other holders, so only this node can report it.
+      // Mounts continue with the other holders, so only this node can report it.
       if (!isFailing && !(e instanceof ClosedChannelException)) {
         isFailing = true;
         LOG.warn(

@@ -169,7 +169,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     return other == null ? renewHere(ids) : leader.renew(other, ids);
   }
 
-  /** Null while this node leads, or nobody is known to. */
+  /** Null if this node is the leader, or none is known. */
   private @Nullable Member otherLeader() {
     CommandLog known = log;
     if (deadlines.isOpen() || known == null) {

@@ -106,7 +106,7 @@ final class Admissions implements AutoCloseable {
       await(log.propose(Command.newBuilder().setGiveUpPlace(done).build()), PROPOSAL);
       LOG.info(
           getMarker("Admissions.has-the-place-that-was-kept-for-it"),
-          "{} has the place that was kept for it",
+          "{} has joined under its reservation",
           member.get().name());
     }
   }

@@ -90,7 +90,7 @@ public record ReplicaConfig(
     }
     if (!voters.isEmpty() && !voters.contains(self)) {
       throw new IllegalArgumentException(
-          "a founder is one of the founding voters: got " + self + " and " + voters);
+          "an initial member must be an initial voter: got " + self + " and " + voters);
     }
     if (electionMin.toMillis() < 50 || electionMax.compareTo(electionMin) <= 0) {
       throw new IllegalArgumentException(

@@ -49,7 +49,7 @@ public record ChecksummedFile(Path file, long magic, int version, String what) {
         || whole.getInt(HEAD_BYTES + length)
             != crc(whole.duplicate().position(0).limit(HEAD_BYTES + length))) {
       throw ErrorCode.DATA_CORRUPT.exception(
-          file + " does not have its checksum: this node must not go on under its old identity");
+          file + " fails its checksum: this node must not continue under its old identity");
     }
     return whole.limit(HEAD_BYTES + length).slice();
   }

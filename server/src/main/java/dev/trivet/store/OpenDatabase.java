@@ -287,7 +287,7 @@ final class OpenDatabase implements OpenTables {
   private void awaitFlushes(long failuresBefore) throws RocksDBException {
     while (count("rocksdb.num-immutable-mem-table") > 0) {
       if (count("rocksdb.background-errors") > failuresBefore) {
-        throw new StoreException("flushing failed: the LOG file beside the tables says why");
+        throw new StoreException("flushing failed: see the LOG file in the store's directory");
       }
       LockSupport.parkNanos(FLUSH_POLL_NANOS);
     }
@@ -332,7 +332,7 @@ final class OpenDatabase implements OpenTables {
       long total = Math.max(1, memory + files + blobs);
       return new Store.Size(total, Math.clamp(memory + liveFiles, 1, total));
     } catch (RocksDBException e) {
-      throw new StoreException("asking for the tables' sizes failed", e);
+      throw new StoreException("reading the tables' sizes failed", e);
     }
   }
 

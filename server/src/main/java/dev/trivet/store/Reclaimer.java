@@ -52,7 +52,7 @@ final class Reclaimer implements AutoCloseable {
         if (needed > spare) {
           LOG.info(
               getMarker("Reclaimer.table-is-not-written-anew-the-disk-can-spare-bytes"),
-              "table {} is not written anew: the disk can spare {} bytes",
+              "table {} is not rewritten: the disk can spare {} bytes",
               table.getKey(),
               spare);
         } else {

@@ -76,7 +76,7 @@ public final class Store implements AutoCloseable {
     try {
       new Replacement(directory).settle();
     } catch (IOException e) {
-      throw new StoreException("clearing up beside " + directory + " failed", e);
+      throw new StoreException("cleaning up next to " + directory + " failed", e);
     }
     return open(directory, options, new StoreLocation.Folder(directory, options, onDamage));
   }

@@ -34,7 +34,7 @@ final class Deliveries {
         // One broken stream must not affect the others.
         LOG.warn(
             getMarker("WatchHub.a-watch-ends-its-sink-failed-at-revision"),
-            "A watch ends: its sink failed at revision {}",
+            "cancelling a watch whose sink failed at revision {}",
             watch.next(),
             e);
         watch.cancel();

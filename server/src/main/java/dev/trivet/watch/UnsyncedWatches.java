@@ -108,7 +108,7 @@ final class UnsyncedWatches {
         // End only this watch: reads for the others may succeed.
         LOG.error(
             getMarker("WatchHub.a-watch-ends-at-revision"),
-            "A watch ends at revision {}",
+            "a watch failed at revision {}",
             watch.next(),
             e);
         watch.end(sink -> sink.onFailed(ErrorCode.INTERNAL.exception(e.toString(), e)));

@@ -67,7 +67,7 @@ record JwtOptions(Map<String, String> given) {
               .formatted(secret.length, method, method.minSecretBytes()));
     }
     if (PUBLIC.matcher(new String(secret, ISO_8859_1)).find()) {
-      throw PemFiles.bad(file, "it holds a public key, which is no secret for " + method);
+      throw PemFiles.bad(file, "it holds a public key, which cannot be the secret of " + method);
     }
     return JwtKey.Secret.of(method, secret);
   }
@@ -124,7 +124,8 @@ record JwtOptions(Map<String, String> given) {
     }
     if (end != text.length() || sum.compareTo(MIN_TIME_TO_LIVE) < 0) {
       throw TokenKind.bad(
-          "%s '%s' is no time of a second or more, as 5m or 1h30m".formatted(TIME_TO_LIVE, text));
+          "%s '%s' must be a duration of at least a second, such as 5m or 1h30m"
+              .formatted(TIME_TO_LIVE, text));
     }
     return sum;
   }

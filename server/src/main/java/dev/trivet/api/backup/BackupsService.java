@@ -127,7 +127,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
         });
   }
 
-  /** The last step may turn authentication on and then be retried, so apply judges its caller. */
+  /** The last step may turn authentication on and then be retried, so apply authorizes it. */
   @Override
   public void restore(RestoreStep request, StreamObserver<RestoreJob> observer) {
     Calls.answer(

@@ -67,7 +67,7 @@ public final class Statuses {
     if (code == null) {
       LOG.error(
           getMarker("Statuses.a-refusal-names-which-is-no-row-of-errorcode"),
-          "A refusal names '{}', which is no row of ErrorCode: {}",
+          "a rejection has the unknown error code '{}': {}",
           refusal.getCode(),
           refusal);
       return build(ErrorCode.INTERNAL, ErrorCode.INTERNAL.text());

@@ -81,7 +81,7 @@ public final class Snapshots {
       }
       LOG.warn(
           getMarker("Snapshots.gives-a-snapshot-of-what-this-node-has-for-no-majority-answe"),
-          "gives a snapshot of what this node has, for no majority answers: {}",
+          "no quorum; serving a snapshot of this node's local state: {}",
           e.toString());
     }
   }

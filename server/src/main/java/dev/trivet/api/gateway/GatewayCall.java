@@ -249,7 +249,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     } finally {
       if (!isWritten) {
         isCancelled = true;
-        endAnswer(JsonErrors.internal("the answer could not be written as JSON"), new Metadata());
+        endAnswer(JsonErrors.internal("failed to encode the response as JSON"), new Metadata());
         if (isOver.compareAndSet(false, true)) {
           inbound(() -> listener.onCancel());
           context.cancel(null);

@@ -27,7 +27,7 @@ sealed interface JsonReply extends ResponseEncoder {
         return;
       }
       Status error =
-          status.isOk() ? JsonErrors.internal("the call ended without an answer") : status;
+          status.isOk() ? JsonErrors.internal("the call ended without a response") : status;
       httpResponseStream.whole(JsonErrors.of(error.getCode(), JsonErrors.message(error)));
     }
   }

@@ -38,7 +38,7 @@ final class JsonText {
     try (Writer text = new OutputStreamWriter(bytes, UTF_8)) {
       PRINTER.appendTo(message, text);
     } catch (IOException e) {
-      throw new IllegalStateException("an answer of etcd's API has a JSON form", e);
+      throw new IllegalStateException("failed to encode an etcd response as JSON", e);
     }
     return bytes.toByteString();
   }

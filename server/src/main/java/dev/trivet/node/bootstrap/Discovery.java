@@ -90,12 +90,12 @@ final class Discovery implements AutoCloseable {
       } catch (ExecutionException e) {
         LOG.debug(
             getMarker("Introductions.does-not-answer-yet"),
-            "{} does not answer yet",
+            "{} does not respond yet",
             other.name(),
             e);
         TrivetException there = PeerErrors.thrownThere(e);
         if (there != null) {
-          refusal = other.name() + " refuses this node: " + there.getMessage();
+          refusal = other.name() + " rejects this node: " + there.getMessage();
         }
         // The next round is the backoff.
         channel(other).resetConnectBackoff();

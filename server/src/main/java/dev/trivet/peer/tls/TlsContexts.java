@@ -75,7 +75,7 @@ public final class TlsContexts {
     try {
       return builder.build();
     } catch (SSLException e) {
-      throw new IllegalStateException("Java's TLS refuses what every runtime has", e);
+      throw new IllegalStateException("the Java runtime lacks a standard TLS feature", e);
     }
   }
 }

@@ -334,7 +334,7 @@ public final class ReplicatedState extends BaseStateMachine {
       snapshots.endReplacement();
       SnapshotDirectories.Checkpoint received = snapshots.newest();
       if (received == null) {
-        throw new IOException("a snapshot was received, but none is in its folder");
+        throw new IOException("a snapshot was received, but its directory has none");
       }
       if (received.position().index() > state.store().applied().index()) {
         install(received);

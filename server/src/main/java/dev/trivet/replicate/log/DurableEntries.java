@@ -96,7 +96,7 @@ public final class DurableEntries {
       @Nullable Throwable failure) {
     if (reply == null) {
       answer.completeExceptionally(
-          failure == null ? new IllegalStateException("no answer") : failure);
+          failure == null ? new IllegalStateException("no response") : failure);
     } else {
       answer.complete(reply);
     }

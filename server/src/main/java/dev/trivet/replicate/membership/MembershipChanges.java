@@ -179,7 +179,7 @@ public final class MembershipChanges implements Membership {
       LOG.warn(
           getMarker(
               "MembershipChanges.has-not-heard-in-s-that-it-is-a-member-if-the-leader-goes-aw"),
-          "{} has not heard in {} s that it is a member: if the leader goes away before, it cannot"
+          "{} has not learned of its membership within {} s: if the leader fails first, it cannot"
               + " vote",
           name,
           KNOWN_SECONDS);
@@ -397,7 +397,7 @@ public final class MembershipChanges implements Membership {
     }
     if (2 * silent.size() >= change.voters.size()) {
       throw ErrorCode.UNREACHABLE.exception(
-          "of the %d voters after this change %s do not answer, and a majority must: change another"
+          "of the %d voters after this change %s do not respond, and a majority must: change another"
                   .formatted(change.voters.size(), silent)
               + " member first, or start them");
     }

@@ -127,8 +127,8 @@ public final class RemovalDetector {
     if (refusal.code() == ErrorCode.WRONG_CLUSTER && foreign.add(other.name())) {
       LOG.warn(
           getMarker("Belonging.at-is-of-another-cluster-than-this-node-s-data-folder-start-"),
-          "{} at {} is of another cluster than this node's data folder: {}; start this node with its"
-              + " own folder, or with an empty one and have it admitted",
+          "{} at {} belongs to another cluster than this node's data directory: {}; start this node with its"
+              + " own directory, or with an empty one and run trivet cluster add",
           other.name(),
           other.peerAddress(),
           refusal.getMessage());

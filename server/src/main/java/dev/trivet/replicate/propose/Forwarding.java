@@ -202,7 +202,7 @@ public final class Forwarding {
     @Override
     public void onCompleted() {
       if (!group.stream().allMatch(waiting -> waiting.future().isDone())) {
-        fail(ErrorCode.OUTCOME_UNKNOWN.exception("the leader's answer has a gap"));
+        fail(ErrorCode.OUTCOME_UNKNOWN.exception("the leader's response has a gap"));
       }
       lane.ended();
     }
@@ -222,7 +222,8 @@ public final class Forwarding {
           Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED
               ? ErrorCode.DEADLINE_EXCEEDED
               : ErrorCode.OUTCOME_UNKNOWN;
-      return code.exception("the leader's answer did not arrive: " + failure.getMessage(), failure);
+      return code.exception(
+          "the leader's response did not arrive: " + failure.getMessage(), failure);
     }
   }
 }

@@ -265,7 +265,7 @@ public final class GroupCommit implements AutoCloseable {
                   } else if (!batch.isAnswered()) {
                     batch.fail(
                         ErrorCode.OUTCOME_UNKNOWN.exception(
-                            "the log answered before the command was applied here"));
+                            "the log responded before the command was applied here"));
                   }
                 });
   }

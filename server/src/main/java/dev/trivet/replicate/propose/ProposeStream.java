@@ -142,7 +142,7 @@ final class ProposeStream {
           requests.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
         }
       }
-      onError(Status.DEADLINE_EXCEEDED.withDescription("no answer").asRuntimeException());
+      onError(Status.DEADLINE_EXCEEDED.withDescription("no response").asRuntimeException());
     }
 
     @Override

@@ -114,7 +114,7 @@ public final class HardStateFile {
         if (kept == null && isUnborn(current)) {
           LOG.warn(
               getMarker("VoteCopy.cannot-be-read-and-nobody-was-told-anything-it-begins-anew"),
-              "{} cannot be read, and nobody was told anything: it begins anew",
+              "{} is unreadable, but this node has no log and has never voted; reinitializing it",
               file);
           restore(file, new HardStateSlot(0, 0, ""));
         }
@@ -131,7 +131,7 @@ public final class HardStateFile {
           restore(file, told);
         } else if (kept.isAnotherThan(told)) {
           throw ErrorCode.DATA_CORRUPT.exception(
-              "%s has %s, but this node has told %s: it must not go on under its old identity"
+              "%s has %s, but this node has sent %s: it must not continue under its old identity"
                   .formatted(file, kept, told));
         }
       }

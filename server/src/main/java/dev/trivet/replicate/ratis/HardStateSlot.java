@@ -85,7 +85,7 @@ record HardStateSlot(long number, long term, String vote) {
     HardStateSlot newest = even == null || (odd != null && odd.number > even.number) ? odd : even;
     if (newest == null) {
       throw ErrorCode.DATA_CORRUPT.exception(
-          file + " does not have its checksums: this node must not go on under its old identity");
+          file + " fails its checksums: this node must not continue under its old identity");
     }
     return newest;
   }

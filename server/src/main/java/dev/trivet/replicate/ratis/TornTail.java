@@ -86,7 +86,7 @@ public final class TornTail {
         LOG.warn(
             getMarker("TornTail.ends-in-an-entry-that-was-half-written-at-byte-it-was-never-"),
             "{} ends in an entry that was half written at byte {}: it was never acknowledged and"
-                + " is cut off",
+                + " is truncated",
             segment,
             end);
         channel.truncate(end);
@@ -109,7 +109,7 @@ public final class TornTail {
     }
     if (index <= applied || !isTorn(start) || hasFlippedBit(start) || hasFlippedLength(start)) {
       throw ErrorCode.DATA_CORRUPT.exception(
-          "%s is damaged at byte %d, in entry %d: this node must not go on under its old identity"
+          "%s is damaged at byte %d, in entry %d: this node must not continue under its old identity"
                   .formatted(segment, start, index)
               + ". Empty its data directory, start it, and add it with 'trivet cluster add NAME'");
     }

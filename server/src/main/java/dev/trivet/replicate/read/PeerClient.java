@@ -139,7 +139,7 @@ public final class PeerClient {
 
   private static TrivetException unreachable(Member member, Throwable failure) {
     return ErrorCode.UNREACHABLE.exception(
-        member.name() + " did not answer: " + failure.getMessage(), failure);
+        member.name() + " did not respond: " + failure.getMessage(), failure);
   }
 
   private static <T> CompletableFuture<T> call(

@@ -154,7 +154,7 @@ public final class ReadBarriers {
                       silent.add(voter.getId());
                       onMiss.accept(
                           failure == null
-                              ? "%s answers as %s".formatted(id, answer.getMember())
+                              ? "%s responds as %s".formatted(id, answer.getMember())
                               : String.valueOf(failure.getMessage()));
                     }
                   });

@@ -83,11 +83,12 @@ final class DigestComparison {
     if (isOutvoted) {
       onFatal.accept(
           ErrorCode.DATA_CORRUPT.exception(
-              difference + "; a majority has another one: this node must start anew, empty"));
+              difference
+                  + "; a majority has another one: this node must restart without its data"));
     } else {
       LOG.error(
           getMarker("DigestComparison.no-majority-of-members-decides-who-is-wrong"),
-          "{}; no majority of {} members decides who is wrong",
+          "{}; no majority of {} members agrees on one state",
           difference,
           others.size() + 1);
     }

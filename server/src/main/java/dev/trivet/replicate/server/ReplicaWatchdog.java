@@ -87,7 +87,7 @@ final class ReplicaWatchdog implements AutoCloseable {
     if ((isOver || !division.getInfo().isLeader()) && removalDetector.isRemoved()) {
       onFatal.accept(
           ErrorCode.NOT_A_MEMBER.exception(
-              division.getId() + " was removed from the cluster: it must not go on"));
+              division.getId() + " was removed from the cluster and must stop"));
     } else if (isOver) {
       onFatal.accept(
           new IllegalStateException(

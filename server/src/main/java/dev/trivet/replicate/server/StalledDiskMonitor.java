@@ -117,7 +117,7 @@ final class StalledDiskMonitor implements AutoCloseable {
   private void handOverTo(String successor) {
     LOG.warn(
         getMarker("StalledDisk.this-node-s-disk-has-stood-still-for-ms-is-to-lead"),
-        "this node's disk has stood still for {} ms: {} is to lead",
+        "this node's disk has stalled for {} ms: transferring the leadership to {}",
         LIMIT * LOOK_MILLIS,
         successor);
     var _ =
@@ -130,7 +130,7 @@ final class StalledDiskMonitor implements AutoCloseable {
                     // before it sees that.
                     LOG.warn(
                         getMarker("StalledDisk.has-not-heard-that-leads"),
-                        "has not heard that {} leads: {}",
+                        "the transfer to {} is unconfirmed: {}",
                         successor,
                         failure.getMessage());
                   }

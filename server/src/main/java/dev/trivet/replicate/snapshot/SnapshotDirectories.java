@@ -361,7 +361,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   private Path folder() {
     Path known = folder;
     if (known == null) {
-      throw new IllegalStateException("the snapshots' folder is not known before init");
+      throw new IllegalStateException("the snapshot directory is not known before init");
     }
     return known;
   }

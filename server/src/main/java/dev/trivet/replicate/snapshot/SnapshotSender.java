@@ -108,7 +108,7 @@ final class SnapshotSender {
       }
       Duration limit = isAnswered ? silence : FIRST_SILENCE;
       if (System.nanoTime() - lastAnswer > limit.toNanos()) {
-        throw new IOException("the follower has not answered for " + limit);
+        throw new IOException("the follower has not responded for " + limit);
       }
     }
     throwFault();
@@ -158,7 +158,7 @@ final class SnapshotSender {
       try {
         answered(InstallSnapshotReplyProto.parseFrom(frame.getContent().asReadOnlyByteBuffer()));
       } catch (InvalidProtocolBufferException e) {
-        fault = new IOException("the follower's answer is none", e);
+        fault = new IOException("the follower's response is malformed", e);
       }
     }
 

@@ -153,7 +153,7 @@ final class AppendStream {
       try {
         reply = AppendEntriesReplyProto.parseFrom(frame.getContent().asReadOnlyByteBuffer());
       } catch (InvalidProtocolBufferException e) {
-        cancel("an answer that is none");
+        cancel("a malformed response");
         end(e);
         return;
       }

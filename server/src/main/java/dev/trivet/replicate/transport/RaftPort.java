@@ -201,7 +201,7 @@ public final class RaftPort implements RaftServerRpc {
 
     @Override
     public void onCompleted() {
-      future.completeExceptionally(new IOException("the stream ended without an answer"));
+      future.completeExceptionally(new IOException("the stream ended without a response"));
     }
   }
 
@@ -220,7 +220,7 @@ public final class RaftPort implements RaftServerRpc {
     try {
       return config.guard().outgoing(member, channels.channel(member));
     } catch (IllegalStateException e) {
-      throw new IOException("the node ends", e);
+      throw new IOException("the node is stopping", e);
     }
   }
 
@@ -236,7 +236,7 @@ public final class RaftPort implements RaftServerRpc {
 
   private static IOException silent(RaftRpcRequestProto to, @Nullable Throwable cause) {
     return new IOException(
-        RaftPeerId.valueOf(to.getReplyId()) + " did not answer: " + cause, cause);
+        RaftPeerId.valueOf(to.getReplyId()) + " did not respond: " + cause, cause);
   }
 
   /** Does nothing, because the channels reconnect by themselves. */

@@ -59,7 +59,7 @@ final class TokenKindTest {
     refuses(rsa + ",", "'' is not of the form OPTION=VALUE");
     refuses(rsa + ",ttl=1m,ttl=2m", "'ttl' is given twice");
     for (String time : new String[] {"5", "m", "0s", "-5m", "999ms", "5 m", "5mm", "1h-5m"}) {
-      refuses(rsa + ",ttl=" + time, "ttl '" + time + "' is no time of a second or more");
+      refuses(rsa + ",ttl=" + time, "ttl '" + time + "' must be a duration of at least");
     }
     refuses("jwt,sign-method=RS256,pub-key=" + none, none + ": there is no such file");
     refuses(
@@ -83,7 +83,7 @@ final class TokenKindTest {
         "it has 31 bytes; a secret of HS256 has 32 or more");
     refuses(
         "jwt,sign-method=HS256,priv-key=" + keys.file("rsa.pub"),
-        "it holds a public key, which is no secret for HS256");
+        "it holds a public key, which cannot be the secret of HS256");
     refuses(keys.pairOf("HS256", "rsa"), "HS256 signs with a secret and has no pub-key");
   }
 

@@ -205,7 +205,7 @@ final class JsonCallTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"deleterange, without an answer", "txn, could not be written"})
+  @CsvSource({"deleterange, without a response", "txn, failed to encode"})
   void aCallWithoutAnAnswerThatCanBeWrittenIsAnInternalError(String method, String reason)
       throws Exception {
     HttpResponse<String> failed = post("/v3/kv/" + method, "right");

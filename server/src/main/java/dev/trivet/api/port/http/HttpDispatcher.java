@@ -59,7 +59,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
     } catch (RejectedExecutionException e) {
       LOG.debug(
           getMarker("HttpConnection.the-port-closes-connection-closed-before"),
-          "The port closes: connection closed before {}",
+          "the port is closing; dropping the request for {}",
           call.path(),
           e);
       exchange.abort();

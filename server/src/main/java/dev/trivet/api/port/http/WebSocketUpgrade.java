@@ -55,7 +55,7 @@ final class WebSocketUpgrade {
     }
     return VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))
         ? ""
-        : "of WebSocket's versions only 13 is spoken here";
+        : "only WebSocket version 13 is supported";
   }
 
   /** The POST request that the socket represents, with the token in the Authorization header. */
@@ -129,7 +129,7 @@ final class WebSocketUpgrade {
 
   private static String accepted(String key) {
     try {
-      // By RFC 6455: it proves that the other side speaks WebSocket, and protects nothing.
+      // By RFC 6455: it proves that the peer supports WebSocket, and protects nothing.
       MessageDigest digest = MessageDigest.getInstance("SHA-1");
       return Base64.getEncoder().encodeToString(digest.digest((key + MAGIC).getBytes(ISO_8859_1)));
     } catch (NoSuchAlgorithmException e) {
