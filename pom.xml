@@ -175,6 +175,16 @@
       </dependency>
       <dependency>
         <groupId>dev.trivet</groupId>
+        <artifactId>trivet-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-installer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
         <artifactId>trivet-cli</artifactId>
         <version>${project.version}</version>
       </dependency>

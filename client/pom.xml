@@ -16,6 +16,8 @@
     <module>library</module>
     <module>examples</module>
     <module>mount</module>
+    <module>backup</module>
+    <module>installer</module>
     <module>cli</module>
   </modules>
 </project>

@@ -27,8 +27,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ApiCompatibilityIT {
-  /** The client jar of 0.1.0 also held what are now the mount and CLI modules. */
-  private static final Pattern CLIENT_JARS = Pattern.compile("trivet-(proto|client|mount|cli)-.*");
+  /** Classes have moved between these jars, so they are compared as one set. */
+  private static final Pattern CLIENT_JARS =
+      Pattern.compile("trivet-(proto|client|mount|backup|installer|cli)-.*");
 
   @TempDir private Path directory;
 
