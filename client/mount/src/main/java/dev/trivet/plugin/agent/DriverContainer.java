@@ -4,10 +4,10 @@ import dev.trivet.client.Endpoints;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.swarm.docker.Json;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -105,41 +105,21 @@ record DriverContainer(String image, String endpoints, Access access) {
    */
   private String settings() {
     return """
-        "Image":%s,"Cmd":[%s],"Env":[%s],"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
+        "Image":%s,"Cmd":%s,"Env":%s,"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
         "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN"],\
         "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
         "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
         "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared"]}"""
         .formatted(
-            quote(image),
-            quote(command()),
-            quote(access.variables()),
+            Json.of(image),
+            Json.of(command()),
+            Json.of(access.variables()),
             STOP_SECONDS,
             MEMORY_BYTES,
             PLUGINS,
             PLUGINS,
             MOUNTS,
             MOUNTS);
-  }
-
-  static String quote(List<String> texts) {
-    return texts.stream().map(DriverContainer::quote).collect(Collectors.joining(","));
-  }
-
-  /** A JSON string. */
-  static String quote(String text) {
-    StringBuilder quoted = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (c == '"' || c == '\\') {
-        quoted.append('\\').append(c);
-      } else if (c < ' ') {
-        quoted.append("\\u%04x".formatted((int) c));
-      } else {
-        quoted.append(c);
-      }
-    }
-    return quoted.append('"').toString();
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.plugin.agent;
 
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -44,7 +45,7 @@ final class DriverSupervisor {
   /** Whether the driver's container is running. One cheap request. */
   boolean isRunning() throws IOException {
     Json found = engine.find(DRIVER + "/json");
-    return found != null && found.isTrue("State", "Running");
+    return found != null && found.flag("State", "Running");
   }
 
   /**
@@ -60,7 +61,7 @@ final class DriverSupervisor {
     }
     Json found = engine.find(DRIVER + "/json");
     if (found != null && wanted.describes(found)) {
-      if (!found.isTrue("State", "Running")) {
+      if (!found.flag("State", "Running")) {
         start(wanted);
       }
       return isPreviousServing
@@ -90,8 +91,8 @@ final class DriverSupervisor {
   /** A container that keeps crashing does not serve any mount. */
   private static boolean isSteady(@Nullable Json container) {
     return container != null
-        && container.isTrue("State", "Running")
-        && !container.isTrue("State", "Restarting");
+        && container.flag("State", "Running")
+        && !container.flag("State", "Restarting");
   }
 
   /** Secrets are copied before each start, because the agent may have died after the create. */

@@ -1,6 +1,7 @@
 package dev.trivet.plugin.agent;
 
 import dev.trivet.plugin.keeper.Keeper;
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ final class KeeperPlugin {
   /** Whether a keeper of any version is running. */
   boolean isRunning() throws IOException {
     Json found = engine.find(PLUGIN + "/json");
-    return found != null && found.isTrue("Enabled");
+    return found != null && found.flag("Enabled");
   }
 
   /**
@@ -65,7 +66,7 @@ final class KeeperPlugin {
         log.accept("installing the plugin " + NAME);
         create();
       }
-      if (found == null || !found.isTrue("Enabled")) {
+      if (found == null || !found.flag("Enabled")) {
         engine.post(PLUGIN + "/enable?timeout=0", "");
       }
       backoffNanos = FIRST_BACKOFF.toNanos();

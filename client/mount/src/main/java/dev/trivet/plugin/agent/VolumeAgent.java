@@ -1,5 +1,6 @@
 package dev.trivet.plugin.agent;
 
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package dev.trivet.plugin.agent;
 
 import dev.trivet.plugin.VolumeStatus;
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -54,8 +55,8 @@ final class VolumeUsers {
               ? null
               : engine.find("/containers/" + listed.text("Id") + "/json");
       if (container == null
-          || !container.isTrue("State", "Running")
-          || container.isTrue("State", "Restarting")) {
+          || !container.flag("State", "Running")
+          || container.flag("State", "Restarting")) {
         continue;
       }
       Run run = new Run(container.text("Id"), container.text("State", "StartedAt"));
@@ -84,7 +85,7 @@ final class VolumeUsers {
   }
 
   private static boolean isOnDeadMount(Run run, Json volume) {
-    String mountedAt = volume.texts("Status").get(VolumeStatus.MOUNTED_AT);
+    String mountedAt = volume.textFields("Status").get(VolumeStatus.MOUNTED_AT);
     try {
       return mountedAt != null
           && (mountedAt.isEmpty()
@@ -100,7 +101,7 @@ final class VolumeUsers {
         "restarting container %s: its mount of volume %s is dead"
             .formatted(nameOf(container), volume));
     // Swarm replaces a task whose container has ended, and would not know of a restarted one.
-    boolean isTask = container.texts("Config", "Labels").containsKey(TASK_LABEL);
+    boolean isTask = container.textFields("Config", "Labels").containsKey(TASK_LABEL);
     try {
       engine.post("/containers/" + container.text("Id") + (isTask ? "/kill" : "/restart?t=0"), "");
     } catch (IOException e) {
@@ -114,10 +115,10 @@ final class VolumeUsers {
     Map<String, String> options =
         container.list("HostConfig", "Mounts").stream()
             .filter(mount -> mount.text("Source").equals(name))
-            .map(mount -> mount.texts("VolumeOptions", "DriverConfig", "Options"))
+            .map(mount -> mount.textFields("VolumeOptions", "DriverConfig", "Options"))
             .findFirst()
-            .orElse(volume.texts("Options"));
-    String conflict = VolumeStatus.conflict(name, options, volume.texts("Status"));
+            .orElse(volume.textFields("Options"));
+    String conflict = VolumeStatus.conflict(name, options, volume.textFields("Status"));
     if (conflict != null) {
       log.accept(
           "WARNING: the options of container %s for volume %s were not applied: %s"

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

@@ -1,36 +1,31 @@
 package dev.trivet.plugin.http;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
+import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
-/**
- * Makes each request on a connection of its own. It speaks HTTP/1.0, so the response is not chunked
- * and ends with the connection.
- */
+/** Calls a volume driver's socket, with a new connection for each request. */
 public final class UnixHttpClient {
   /** A response. */
   public record Response(int status, String body) {}
 
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
-  private static final int BUFFER_BYTES = 64 << 10;
 
   private final Path socket;
   private final Duration timeout;
 
   /**
-   * @param timeout of a whole request
+   * @param timeout from connecting until the end of the response
    */
   public UnixHttpClient(Path socket, Duration timeout) {
     this.socket = socket;
@@ -47,72 +42,48 @@ public final class UnixHttpClient {
   }
 
   public Response send(String method, String path, String type, byte[] body) throws IOException {
-    return send(method + " " + path, type, new ByteArrayInputStream(body), body.length);
+    return send(method, path, type, new ByteArrayInputStream(body), body.length);
   }
 
   /** Sends a file's content as the body. */
   public Response send(String method, String path, String type, Path body) throws IOException {
     try (InputStream in = Files.newInputStream(body)) {
-      return send(method + " " + path, type, in, Files.size(body));
+      return send(method, path, type, in, Files.size(body));
     }
   }
 
-  private Response send(String request, String type, InputStream body, long length)
+  private Response send(String method, String path, String type, InputStream body, long length)
       throws IOException {
-    String head =
-        "%s HTTP/1.0\r\nHost: docker\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n"
-            .formatted(request, type, length);
-    long deadline = System.nanoTime() + timeout.toNanos();
-    try (Selector selector = Selector.open();
-        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
+    try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      var _ =
+          timer
+              .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
+              .thenRun(() -> abort(channel));
       channel.connect(UnixDomainSocketAddress.of(socket));
-      channel.configureBlocking(false);
-      SelectionKey key = channel.register(selector, SelectionKey.OP_WRITE);
-      byte[] part = head.getBytes(StandardCharsets.US_ASCII);
-      for (; part.length > 0; part = body.readNBytes(BUFFER_BYTES)) {
-        ByteBuffer outgoing = ByteBuffer.wrap(part);
-        while (outgoing.hasRemaining()) {
-          await(selector, deadline, request);
-          channel.write(outgoing);
-        }
+      HttpExchange.Response response =
+          new HttpExchange(Channels.newInputStream(channel), Channels.newOutputStream(channel))
+              .send(method, path, type, body, length);
+      byte[] content = response.readBody(MAX_RESPONSE_BYTES);
+      return new Response(response.status(), new String(content, StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      if (timer.isDone()) {
+        throw new IOException(
+            "%s %s: no response from %s within %d s; it may have been done"
+                .formatted(method, path, socket, timeout.toSeconds()),
+            e);
       }
-      key.interestOps(SelectionKey.OP_READ);
-      return parse(readAll(selector, channel, deadline, request), request);
+      throw e;
+    } finally {
+      timer.cancel(false);
     }
   }
 
-  private String readAll(Selector selector, SocketChannel channel, long deadline, String request)
-      throws IOException {
-    ByteArrayOutputStream incoming = new ByteArrayOutputStream();
-    byte[] buffer = new byte[BUFFER_BYTES];
-    while (true) {
-      await(selector, deadline, request);
-      int count = channel.read(ByteBuffer.wrap(buffer));
-      if (count < 0) {
-        return incoming.toString(StandardCharsets.UTF_8);
-      }
-      incoming.write(buffer, 0, count);
-      if (incoming.size() > MAX_RESPONSE_BYTES) {
-        throw new IOException(request + ": the response exceeds " + MAX_RESPONSE_BYTES + " bytes");
-      }
+  private static void abort(SocketChannel channel) {
+    try {
+      channel.close();
+    } catch (IOException _) {
+      // The request fails in any case.
     }
-  }
-
-  private void await(Selector selector, long deadline, String request) throws IOException {
-    long leftMillis = (deadline - System.nanoTime()) / 1_000_000;
-    selector.selectedKeys().clear();
-    if (leftMillis <= 0 || selector.select(leftMillis) == 0) {
-      throw new IOException(
-          "%s: no response from %s within %d s; it may have been done"
-              .formatted(request, socket, timeout.toSeconds()));
-    }
-  }
-
-  private static Response parse(String text, String request) throws IOException {
-    int end = text.indexOf("\r\n\r\n");
-    if (end < 0 || !text.matches("(?s)HTTP/1\\.[01] [0-9]{3}.*")) {
-      throw new IOException(request + ": not an HTTP response, " + text.length() + " characters");
-    }
-    return new Response(Integer.parseInt(text.substring(9, 12)), text.substring(end + 4));
   }
 }

@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonParseException;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.http.HttpExchange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -17,8 +19,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Docker daemon, on a connection that is opened on first use and then kept. Paths name no API
- * version, so the daemon uses its newest. Every failure is a DOCKER_FAILED.
+ * One Docker daemon, on a connection that is opened on first use and then kept. If a path names no
+ * API version, the daemon uses its newest. Every failure is a DOCKER_FAILED.
  */
 public final class Daemon implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -28,6 +30,7 @@ public final class Daemon implements AutoCloseable {
   private static final Pattern LOADED = Pattern.compile("Loaded image(?: ID)?: ([\\w.:/@-]+)");
 
   private final DaemonAddress address;
+  private final Duration requestTimeout;
   private @Nullable Open open;
 
   private record Open(Transport transport, HttpExchange http) {}
@@ -81,7 +84,13 @@ public final class Daemon implements AutoCloseable {
   }
 
   public Daemon(DaemonAddress address) {
+    this(address, TIMEOUT);
+  }
+
+  /** The timeout applies to every request but the transfer of an image. */
+  public Daemon(DaemonAddress address, Duration requestTimeout) {
     this.address = address;
+    this.requestTimeout = requestTimeout;
   }
 
   public DaemonAddress address() {
@@ -90,6 +99,12 @@ public final class Daemon implements AutoCloseable {
 
   public Json get(String path) {
     return require("GET", path, null).json();
+  }
+
+  /** Like {@link #get}, but returns null if the object does not exist. */
+  public @Nullable Json find(String path) {
+    Reply reply = send("GET", path, null);
+    return reply.isAbsent() ? null : check(reply, "GET", path).json();
   }
 
   public Json post(String path, Json body) {
@@ -112,7 +127,16 @@ public final class Daemon implements AutoCloseable {
   /** Sends a request, and returns the response whatever its status. */
   public Reply send(String method, String path, @Nullable Json body) {
     byte[] bytes = body == null ? NO_BODY : body.toString().getBytes(UTF_8);
-    return run(TIMEOUT, http -> read(http.send(method, path, bytes)));
+    return run(requestTimeout, http -> read(http.send(method, path, bytes)));
+  }
+
+  /** Sends a tar archive in a request that must succeed. */
+  public Reply upload(String method, String path, InputStream tar, long length) {
+    Reply reply =
+        run(
+            requestTimeout,
+            http -> read(http.send(method, path, "application/x-tar", tar, length)));
+    return check(reply, method, path);
   }
 
   public boolean hasImage(String image) {
@@ -172,10 +196,7 @@ public final class Daemon implements AutoCloseable {
   }
 
   private Reply read(HttpExchange.Response response) throws IOException {
-    byte[] body = response.body().readNBytes(MAX_RESPONSE_BYTES + 1);
-    if (body.length > MAX_RESPONSE_BYTES) {
-      throw new IOException("the response is above " + MAX_RESPONSE_BYTES + " bytes");
-    }
+    byte[] body = response.readBody(MAX_RESPONSE_BYTES);
     if (!response.keepsConnection()) {
       close();
     }

@@ -96,6 +96,13 @@ public record Json(JsonElement element) {
     return fields;
   }
 
+  /** An object's fields as text, sorted by name. */
+  public Map<String, String> textFields(String... path) {
+    Map<String, String> texts = new TreeMap<>();
+    fields(path).forEach((name, value) -> texts.put(name, value.text()));
+    return texts;
+  }
+
   /** Sets a field of this object, and returns this object. */
   public Json put(String key, Object value) {
     element.getAsJsonObject().add(key, convert(value));

@@ -1,5 +1,6 @@
 /**
- * A small blocking client for the Docker Engine API, over a Unix socket or ssh.
+ * A small blocking client for the Docker Engine API, over a Unix socket or ssh. The installer and
+ * the volume driver's agent use it.
  *
  * <p>Start reading at {@link dev.trivet.swarm.docker.Daemon}. {@link
  * dev.trivet.swarm.docker.SwarmApi} has the calls of a manager. Nothing here knows Trivet's

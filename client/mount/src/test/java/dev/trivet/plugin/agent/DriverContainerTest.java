@@ -3,11 +3,11 @@ package dev.trivet.plugin.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.gson.JsonParser;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.swarm.docker.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -97,6 +97,6 @@ final class DriverContainerTest {
   }
 
   private static boolean knowsDriver(String info) {
-    return VolumeAgent.knowsDriver(new Json(JsonParser.parseString(info)));
+    return VolumeAgent.knowsDriver(Json.parse(info));
   }
 }

@@ -3,7 +3,7 @@ package dev.trivet.plugin.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import com.google.gson.JsonParser;
+import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,7 +162,7 @@ final class VolumeAgentTest {
     workloads.update();
 
     assertThat(changes()).filteredOn("POST /exec/e/start"::equals).hasSize(2);
-    Json request = new Json(JsonParser.parseString(engine.asked().getFirst().split(" ", 3)[2]));
+    Json request = Json.parse(engine.asked().getFirst().split(" ", 3)[2]);
     assertThat(request.list("Cmd"))
         .extracting(argument -> argument.text())
         .endsWith(

@@ -1,9 +1,10 @@
-package dev.trivet.swarm.docker;
+package dev.trivet.plugin.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,31 +14,47 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The part of HTTP/1.1 that Docker uses: one request after another on a connection. */
-final class HttpExchange {
+public final class HttpExchange {
   /** A response, whose body must be read to its end before the next request. */
-  record Response(int status, InputStream body, boolean keepsConnection) {}
+  public record Response(int status, InputStream body, boolean keepsConnection) {
+    public byte[] readBody(int maxBytes) throws IOException {
+      byte[] bytes = body.readNBytes(maxBytes + 1);
+      if (bytes.length > maxBytes) {
+        throw new IOException("the response is above " + maxBytes + " bytes");
+      }
+      return bytes;
+    }
+  }
 
   private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d{3}).*");
   private static final int MAX_LINE_BYTES = 16 << 10;
-  private static final int BUFFER_BYTES = 64 << 10;
+  private static final int CHUNK_BYTES = 64 << 10;
 
   private final InputStream in;
   private final OutputStream out;
 
-  HttpExchange(InputStream in, OutputStream out) {
-    this.in = new BufferedInputStream(in, BUFFER_BYTES);
-    this.out = new BufferedOutputStream(out, 2 * BUFFER_BYTES);
+  public HttpExchange(InputStream in, OutputStream out) {
+    // The default buffers are small enough for the keeper's heap. Large transfers bypass them.
+    this.in = new BufferedInputStream(in);
+    this.out = new BufferedOutputStream(out);
   }
 
-  Response send(String method, String path, byte[] json) throws IOException {
-    writeHead(method, path, "Content-Type: application/json\r\nContent-Length: " + json.length);
-    out.write(json);
+  public Response send(String method, String path, byte[] json) throws IOException {
+    return send(method, path, "application/json", new ByteArrayInputStream(json), json.length);
+  }
+
+  /** Sends a body that has exactly {@code length} bytes. */
+  public Response send(String method, String path, String type, InputStream body, long length)
+      throws IOException {
+    writeHead(method, path, "Content-Type: " + type + "\r\nContent-Length: " + length);
+    body.transferTo(out);
     return receive();
   }
 
-  Response upload(String path, InputStream tar) throws IOException {
+  /** Posts a tar archive of unknown length. */
+  public Response upload(String path, InputStream tar) throws IOException {
     writeHead("POST", path, "Content-Type: application/x-tar\r\nTransfer-Encoding: chunked");
-    byte[] buffer = new byte[BUFFER_BYTES];
+    byte[] buffer = new byte[CHUNK_BYTES];
     int count;
     do {
       count = tar.readNBytes(buffer, 0, buffer.length);
