@@ -1,70 +1,60 @@
 package dev.trivet.cli.output;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
-import java.util.List;
+import java.io.StringWriter;
 import java.util.Map;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
+import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 
-/** Renders a JSON object as block-style YAML, with strings quoted as in JSON. */
+/** Renders a JSON object as block-style YAML. Strings are always quoted, and never folded. */
 final class Yaml {
-  private static final String STEP = "  ";
-
   private Yaml() {}
 
   static String of(String jsonObject) throws InvalidProtocolBufferException {
-    Struct.Builder object = Struct.newBuilder();
+    Value.Builder object = Value.newBuilder();
     JsonFormat.parser().merge(jsonObject, object);
-    StringBuilder yaml = new StringBuilder();
-    if (object.getFieldsCount() == 0) {
-      yaml.append("{}\n");
-    }
-    fields(object.build().getFieldsMap(), "", yaml);
-    return yaml.toString();
+    DumperOptions options = new DumperOptions();
+    options.setSplitLines(false);
+    StringWriter text = new StringWriter();
+    new org.yaml.snakeyaml.Yaml(options).serialize(node(object.build()), text);
+    return text.toString();
   }
 
-  private static void fields(Map<String, Value> fields, String indent, StringBuilder yaml)
-      throws InvalidProtocolBufferException {
-    for (Map.Entry<String, Value> field : fields.entrySet()) {
-      yaml.append(indent).append(field.getKey()).append(':');
-      value(field.getValue(), indent, yaml);
-    }
+  private static Node node(Value value) {
+    return switch (value.getKindCase()) {
+      case STRUCT_VALUE ->
+          new MappingNode(
+              Tag.MAP,
+              value.getStructValue().getFieldsMap().entrySet().stream().map(Yaml::field).toList(),
+              FlowStyle.BLOCK);
+      case LIST_VALUE ->
+          new SequenceNode(
+              Tag.SEQ,
+              value.getListValue().getValuesList().stream().map(Yaml::node).toList(),
+              FlowStyle.BLOCK);
+      case STRING_VALUE ->
+          new ScalarNode(Tag.STR, value.getStringValue(), null, null, ScalarStyle.DOUBLE_QUOTED);
+      case NUMBER_VALUE -> plain(Tag.FLOAT, value.getNumberValue());
+      case BOOL_VALUE -> plain(Tag.BOOL, value.getBoolValue());
+      case NULL_VALUE, KIND_NOT_SET -> plain(Tag.NULL, "null");
+    };
   }
 
-  private static void value(Value value, String indent, StringBuilder yaml)
-      throws InvalidProtocolBufferException {
-    switch (value.getKindCase()) {
-      case STRUCT_VALUE -> {
-        Map<String, Value> fields = value.getStructValue().getFieldsMap();
-        yaml.append(fields.isEmpty() ? " {}\n" : "\n");
-        fields(fields, indent + STEP, yaml);
-      }
-      case LIST_VALUE -> {
-        List<Value> items = value.getListValue().getValuesList();
-        yaml.append(items.isEmpty() ? " []\n" : "\n");
-        for (Value item : items) {
-          item(item, indent, yaml);
-        }
-      }
-      default -> yaml.append(' ').append(scalar(value)).append('\n');
-    }
+  private static NodeTuple field(Map.Entry<String, Value> field) {
+    return new NodeTuple(plain(Tag.STR, field.getKey()), node(field.getValue()));
   }
 
-  /** The first field of an object follows the dash. */
-  private static void item(Value item, String indent, StringBuilder yaml)
-      throws InvalidProtocolBufferException {
-    if (item.hasStructValue() && item.getStructValue().getFieldsCount() > 0) {
-      StringBuilder object = new StringBuilder();
-      fields(item.getStructValue().getFieldsMap(), indent + STEP, object);
-      yaml.append(indent).append("- ").append(object.substring(indent.length() + STEP.length()));
-    } else {
-      yaml.append(indent).append('-');
-      value(item, indent, yaml);
-    }
-  }
-
-  private static String scalar(Value value) throws InvalidProtocolBufferException {
-    return JsonFormat.printer().print(value);
+  /** SnakeYAML adds quotes if the text would otherwise parse as something else. */
+  private static Node plain(Tag tag, Object value) {
+    return new ScalarNode(tag, value.toString(), null, null, ScalarStyle.PLAIN);
   }
 }
