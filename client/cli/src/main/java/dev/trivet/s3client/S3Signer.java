@@ -3,8 +3,10 @@ package dev.trivet.s3client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
+import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -14,8 +16,19 @@ import java.util.Locale;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4FamilyHttpSigner.AuthLocation;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+import software.amazon.awssdk.http.auth.spi.signer.SignRequest;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
+import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
-/** Signs requests with Signature Version 4, leaving their bodies unsigned. Thread-safe. */
+/**
+ * Signs requests with Signature Version 4, leaving their bodies unsigned. The AWS SDK presigns
+ * URLs. Only the requests of benchmarks and fault tests are signed here, to save CPU time.
+ * Thread-safe.
+ */
 public final class S3Signer {
   private static final String ALGORITHM = "AWS4-HMAC-SHA256";
   private static final String UNSIGNED = "UNSIGNED-PAYLOAD";
@@ -48,19 +61,28 @@ public final class S3Signer {
     if (lifetime.toSeconds() < 1 || lifetime.compareTo(MAX_LIFETIME) > 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a presigned URL is valid for 1 second to 7 days");
     }
-    String timestamp = TIMESTAMP.format(now);
-    String path = pathOf(resource);
-    String query =
-        ("X-Amz-Algorithm=" + ALGORITHM)
-            + ("&X-Amz-Credential="
-                + encode(accessKeyId + "/" + scope(timestamp)).replace("/", "%2F"))
-            + ("&X-Amz-Date=" + timestamp)
-            + ("&X-Amz-Expires=" + lifetime.toSeconds())
-            + "&X-Amz-SignedHeaders=host";
-    String request =
-        String.join(
-            "\n", method, path, query, "host:" + endpoint.authority(), "", "host", UNSIGNED);
-    return endpoint + path + "?" + query + "&X-Amz-Signature=" + sign(timestamp, request);
+    SdkHttpRequest request =
+        SdkHttpRequest.builder()
+            .method(SdkHttpMethod.fromValue(method))
+            .uri(URI.create(endpoint + pathOf(resource)))
+            .build();
+    return AwsV4HttpSigner.create()
+        .sign(
+            SignRequest.builder(AwsCredentialsIdentity.create(accessKeyId, secretKey))
+                .request(request)
+                .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                // The SDK requires a region, and Trivet accepts any.
+                .putProperty(AwsV4HttpSigner.REGION_NAME, region.isBlank() ? "us-east-1" : region)
+                .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, Clock.fixed(now, ZoneOffset.UTC))
+                .putProperty(AwsV4HttpSigner.AUTH_LOCATION, AuthLocation.QUERY_STRING)
+                .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, lifetime)
+                .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false)
+                .putProperty(AwsV4HttpSigner.DOUBLE_URL_ENCODE, false)
+                .putProperty(AwsV4HttpSigner.NORMALIZE_PATH, false)
+                .build())
+        .request()
+        .getUri()
+        .toString();
   }
 
   /** The Host header and the headers of the signature, each ended by CRLF. */
@@ -83,19 +105,7 @@ public final class S3Signer {
   }
 
   static String pathOf(String resource) {
-    return "/" + encode(resource);
-  }
-
-  private static String encode(String text) {
-    StringBuilder encoded = new StringBuilder();
-    for (byte b : text.getBytes(UTF_8)) {
-      if (b > 0 && (Character.isLetterOrDigit(b) || "-_.~/".indexOf(b) >= 0)) {
-        encoded.append((char) b);
-      } else {
-        encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits(b));
-      }
-    }
-    return encoded.toString();
+    return "/" + SdkHttpUtils.urlEncodeIgnoreSlashes(resource);
   }
 
   private String scope(String timestamp) {
