@@ -145,7 +145,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void anOlderNodeThatWouldPassOverTheNumberIsSentTheWriteOnceWithoutIt() throws IOException {
+  void aNodeThatRejectsTheIdIsSentTheWriteOnceWithoutIt() throws IOException {
     LosesRevocations leases = new LosesRevocations();
     try (SmallNode older = SmallNode.with(leases);
         TrivetClient ofOlder =

@@ -1,6 +1,5 @@
 package dev.trivet.client;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.client.internal.rpc.DeduplicationSupport;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
@@ -129,7 +128,7 @@ public final class SmallNode implements AutoCloseable {
     answersToLose.set(answers);
   }
 
-  /** Refuses numbers that it cannot parse, as nodes did before they knew those of all writes. */
+  /** Rejects request ids, as a node does for a method that its version does not deduplicate. */
   void isOlder() {
     promising = true;
     isOlder = true;
@@ -194,14 +193,6 @@ public final class SmallNode implements AutoCloseable {
     Metadata trailers = new Metadata();
     trailers.put(StatusMapper.ERROR, code);
     return Status.FAILED_PRECONDITION.asRuntimeException(trailers);
-  }
-
-  private static boolean isNumber(byte[] number) {
-    try {
-      return RequestId.parseFrom(number).isInitialized();
-    } catch (InvalidProtocolBufferException _) {
-      return false;
-    }
   }
 
   private final class Kv extends KVGrpc.KVImplBase {
@@ -277,7 +268,7 @@ public final class SmallNode implements AutoCloseable {
       if (number != null && number.length > 0) {
         numbers.add(number);
       }
-      if (isOlder && number != null && !isNumber(number)) {
+      if (isOlder && number != null && number.length > 0) {
         Metadata trailers = new Metadata();
         trailers.put(StatusMapper.ERROR, ErrorCode.INVALID_ARGUMENT.name());
         call.close(

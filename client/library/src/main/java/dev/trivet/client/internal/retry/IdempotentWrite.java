@@ -13,7 +13,6 @@ import dev.trivet.proto.log.RequestId;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * A write that can be retried even if it may have been applied, because nodes deduplicate it by its
  * request id.
  *
- * <p>Older nodes ignored the id on most writes. Those writes carry an id that such nodes reject;
- * they are then sent without one, and not retried.
+ * <p>A node rejects the id on a method that its version does not deduplicate. The write is then
+ * sent without an id, and not retried.
  *
  * <p>One sender makes sequential attempts. If an attempt has no response by half the deadline, a
  * second sender starts. The first attempt is not cancelled: a large response goes only to it, while
@@ -41,19 +40,6 @@ final class IdempotentWrite<Q, A> {
           .setSerializable(true)
           .setKeysOnly(true)
           .build();
-
-  /**
-   * The methods that every Trivet version deduplicates. Listed by name, because getting a method
-   * descriptor takes a lock that a thread waiting for this class's initialization may hold.
-   */
-  private static final Set<String> ALWAYS_KNOWN =
-      Set.of(
-          KVGrpc.SERVICE_NAME + "/Put",
-          KVGrpc.SERVICE_NAME + "/DeleteRange",
-          KVGrpc.SERVICE_NAME + "/Txn");
-
-  /** A prefix that makes older nodes reject the id. No protobuf message starts with it. */
-  private static final ByteString STRICT = ByteString.copyFrom(new byte[1]);
 
   /** The error text of a node that does not accept the id. */
   private static final String NOT_TAKEN = "trivet-request-bin is no id";
@@ -122,7 +108,7 @@ final class IdempotentWrite<Q, A> {
             request,
             true,
             retryPolicy.deadline(),
-            number == null ? null : sent(number),
+            number == null ? null : number.toByteString(),
             answer -> {
               if (number != null && clientContext.promise().isGiven()) {
                 clientContext.numbers().answered(number);
@@ -170,11 +156,6 @@ final class IdempotentWrite<Q, A> {
 
   private synchronized boolean isAlone() {
     return senders == 1;
-  }
-
-  private ByteString sent(RequestId number) {
-    ByteString bytes = number.toByteString();
-    return ALWAYS_KNOWN.contains(method.getFullMethodName()) ? bytes : STRICT.concat(bytes);
   }
 
   private void failed(@Nullable RequestId number, TrivetException error) {

@@ -3,8 +3,8 @@ package dev.trivet.client.internal.rpc;
 import io.grpc.Metadata;
 
 /**
- * Whether the server deduplicates requests by id. etcd and older nodes do not, and writes to them
- * are never retried. Thread-safe.
+ * Whether the server deduplicates requests by id. etcd does not, and writes to it are never
+ * retried. Thread-safe.
  */
 public final class DeduplicationSupport {
   /** The value "once", in the response to a request with an id. */
