@@ -58,7 +58,7 @@ public final class Watch implements AutoCloseable {
 
   private Watch(
       ClientContext clientContext, WatchCreateRequest request, Consumer<WatchResponse> listener) {
-    // A node that lost its leader then ends the stream, and another node is asked.
+    // A node that lost its leader then ends the stream, and the watch moves to another node.
     Metadata headers = new Metadata();
     headers.put(HAS_LEADER, "true");
     this.stub =

@@ -32,7 +32,7 @@ final class ByteSizeTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"", "k", "1x", "-1", "1.5", "1,5g", "1ib", "1e3", "9223372036854775808", "8192p"})
-  void whatHasAnotherFormOrIsTooLargeIsRefusedWithWhatWasSeen(String text) {
+  void aMalformedOrTooLargeSizeIsRejectedAndQuoted(String text) {
     assertThatThrownBy(() -> ByteSize.parse(text))
         .isInstanceOf(TrivetException.class)
         .hasMessageContaining("'" + text + "'");

@@ -46,7 +46,7 @@ final class ClusterHealthTest {
   }
 
   @Test
-  void aStatusWithoutMembersIsNotWhole() {
+  void aStatusWithoutMembersIsNotHealthy() {
     assertThat(ClusterHealth.problems(of("n1"), 0)).hasSize(1);
   }
 

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A real etcd of one member on free loopback ports; its data go away with the test's folder. */
+/** A real single-member etcd on free loopback ports, with its data in the test's directory. */
 public final class EtcdProcess implements AutoCloseable {
   private final Process process;
   private final String endpoint;
@@ -22,12 +22,12 @@ public final class EtcdProcess implements AutoCloseable {
     this.endpoint = endpoint;
   }
 
-  /** Starts it and waits until it answers; the test is skipped where etcd is not installed. */
+  /** Starts etcd and waits until it responds. Skips the test if etcd is not installed. */
   public static EtcdProcess start(Path folder) {
     return start(folder, "127.0.0.1:" + freePort());
   }
 
-  /** Starts it at the given client address, on the data that the folder may have already. */
+  /** Starts etcd at the given client address, reusing any data in the directory. */
   public static EtcdProcess start(Path folder, String endpoint) {
     Path program = ForeignProgram.ETCD.require();
     String peer = "http://127.0.0.1:" + freePort();

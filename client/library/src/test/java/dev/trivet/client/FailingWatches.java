@@ -11,8 +11,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Watch streams of a node that comes to grief: each but the last is answered with one event of the
- * revision that was asked for, and then fails.
+ * A watch service on which every stream but the last delivers one event at the requested revision,
+ * and then fails.
  */
 final class FailingWatches extends WatchGrpc.WatchImplBase {
   private final Queue<Status> failures;

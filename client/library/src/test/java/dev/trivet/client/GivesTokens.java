@@ -5,7 +5,7 @@ import dev.trivet.proto.etcd.AuthenticateRequest;
 import dev.trivet.proto.etcd.AuthenticateResponse;
 import io.grpc.stub.StreamObserver;
 
-/** etcd's Authenticate of a node that knows everybody. */
+/** An Authenticate service that accepts every user. */
 final class GivesTokens extends AuthGrpc.AuthImplBase {
   @Override
   public void authenticate(

@@ -38,7 +38,7 @@ final class KeptLeasesTest {
   void allLeasesOutliveAStreamOnWhichNoneIsRenewed() {
     List<Long> granted = Stream.generate(() -> client.leases().grant(6).getID()).limit(20).toList();
 
-    // Kept from the same moment on, they are renewed in the same moments.
+    // Their keep-alives start together, so their renewals coincide.
     List<KeptLease> held = granted.stream().map(id -> client.leases().keep(id, 6)).toList();
 
     await()
@@ -62,10 +62,10 @@ final class KeptLeasesTest {
   }
 
   @Test
-  void aGrantWhoseAnswerIsLostDoesNotEndAsNotApplied() {
+  void aGrantWhoseResponseIsLostDoesNotEndAsNotApplied() {
     try (TrivetClient hasty =
         TrivetClient.builder(List.of(node.endpoint())).deadline(Duration.ofSeconds(2)).connect()) {
-      // To connect may take long, and is not what is asked about.
+      // Connecting may be slow, and is not under test.
       await()
           .atMost(Duration.ofSeconds(60))
           .ignoreExceptions()
@@ -80,7 +80,7 @@ final class KeptLeasesTest {
   }
 
   @Test
-  void aLeaseIsClosedThoughTheAnswerIsLost() {
+  void aLeaseIsClosedThoughTheResponseIsLost() {
     KeptLease lease = client.leases().hold(60);
 
     lease.close();

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A listing of the keys a to g from a node whose answers hold only some of them. */
+/** Lists the keys a to g from a node whose responses can hold only some of them. */
 final class ListingTest {
   private static final List<ByteString> KEYS =
       List.of("a", "b", "c", "d", "e", "f", "g").stream().map(Texts::bytes).toList();
@@ -23,7 +23,7 @@ final class ListingTest {
   private final List<ByteString> found = new ArrayList<>();
 
   @Test
-  void pagesGetSmallerUntilAnAnswerHoldsThem() {
+  void pagesShrinkUntilTheyFitInAResponse() {
     listing(2).forEachRemaining(pair -> found.add(pair.getKey()));
 
     assertThat(found).isEqualTo(KEYS);
@@ -31,7 +31,7 @@ final class ListingTest {
   }
 
   @Test
-  void aKeyThatNoAnswerHoldsIsAnError() {
+  void aKeyThatFitsInNoResponseIsAnError() {
     assertThatThrownBy(() -> listing(0)).hasMessage(ErrorCode.RESPONSE_TOO_LARGE.text());
 
     assertThat(asked).containsExactly(10L, 5L, 2L, 1L);

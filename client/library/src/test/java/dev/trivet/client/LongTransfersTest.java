@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Transfers that take longer than anybody waits for a node, which is lost now and then. */
+/** Transfers that outlast the retry timeout while their node fails intermittently. */
 @Timeout(60)
 final class LongTransfersTest {
   private static final ByteString CONTENT = ByteString.copyFrom(new byte[1 << 20]);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the client makes of names that come, go and move. */
+/** How the client handles DNS names that appear, disappear and change address. */
 @Timeout(120)
 @Tag("slow")
 final class NamesTest {
@@ -91,7 +91,7 @@ final class NamesTest {
   }
 
   @Test
-  void namesOfWhichNoneIsKnownAreToldAndLookedUpAgain() {
+  void unresolvableNamesAreReportedAndLookedUpAgain() {
     TestNames.forget(ONE);
     try (TrivetClient client = connect(endpoint(ONE, one))) {
       assertThatThrownBy(() -> call(client, 1))

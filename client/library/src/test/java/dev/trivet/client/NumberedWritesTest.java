@@ -44,7 +44,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void aWriteWhoseAnswerIsLostIsSentAgainWithItsNumber() throws InvalidProtocolBufferException {
+  void aWriteWhoseResponseIsLostIsRetriedWithItsId() throws InvalidProtocolBufferException {
     node.promisesAndLoses(2);
 
     var _ = client.keys().put(bytes("k"), bytes("v"));
@@ -58,7 +58,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void whoMayNotReadHasLostWritesSentAgain() {
+  void lostWritesAreRetriedWithoutReadPermission() {
     node.promisesAndLoses(1);
     node.refusesReads(ErrorCode.PERMISSION_DENIED);
 
@@ -68,7 +68,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void whereNodesDoNotPromiseToApplyItOnceAWriteIsSentOnce() {
+  void aWriteIsSentOnceIfNodesDoNotDeduplicate() {
     node.losesAnswers();
 
     assertThatThrownBy(() -> client.keys().put(bytes("k"), bytes("v")))
@@ -79,7 +79,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void whatMayHaveBeenAppliedNeverEndsAsNotApplied() {
+  void aWriteThatMayHaveBeenAppliedNeverFailsAsNotApplied() {
     node.promisesAndLoses(1);
     node.refusesAfterLosing(ErrorCode.NO_LEADER, Integer.MAX_VALUE);
 
@@ -93,7 +93,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void aSlowWriteWhoseAnswerIsLargeIsNotGivenUpForItsRepetition() {
+  void aSlowWriteWithALargeResponseIsNotCancelledByItsRetry() {
     node.answersTheFirstWriteLate();
 
     try (TrivetClient hasty =
@@ -128,7 +128,7 @@ final class NumberedWritesTest {
   }
 
   @Test
-  void atMostOneRequestIsUnderWayOnALane() throws InvalidProtocolBufferException {
+  void atMostOneRequestIsInFlightPerSlot() throws InvalidProtocolBufferException {
     node.promisesAndLoses(0);
     List<CompletableFuture<?>> writes = new ArrayList<>();
 
@@ -163,7 +163,7 @@ final class NumberedWritesTest {
     }
   }
 
-  /** Ends leases and never says so. */
+  /** Revokes leases and drops every response. */
   private static final class LosesRevocations extends LeaseGrpc.LeaseImplBase {
     private final AtomicInteger revoked = new AtomicInteger();
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How long calls are tried again that no node answers, or that all refuse. */
+/** How long calls are retried if no node responds, or if all nodes reject them. */
 @Timeout(120)
 @Tag("slow")
 final class PatientCallsTest {
@@ -62,7 +62,7 @@ final class PatientCallsTest {
   }
 
   @Test
-  void aCountIsNotBegunAtASecondNodeBesideTheFirst() throws IOException {
+  void aCountIsNotHedged() throws IOException {
     try (SmallNode node = SmallNode.start();
         TrivetClient client = connect(node.endpoint(), Duration.ofSeconds(6))) {
       node.ignoresReads(1);
@@ -75,7 +75,7 @@ final class PatientCallsTest {
   }
 
   @Test
-  void aReadThatNobodyAnswersHasReachedNoNode() throws IOException {
+  void aReadWithoutAResponseFailsAsUnreachable() throws IOException {
     try (SmallNode node = SmallNode.start();
         TrivetClient client = connect(node.endpoint(), Duration.ofSeconds(1))) {
       node.ignoresReads(Integer.MAX_VALUE);
@@ -85,7 +85,7 @@ final class PatientCallsTest {
   }
 
   @Test
-  void aNewcomerIsNotAnnouncedForLongWhereNobodyListens() {
+  void addingAMemberAtAClosedPortIsNotRetriedForLong() {
     try (TrivetClient client = connect(NOBODY, Duration.ofSeconds(1))) {
       assertCode(ErrorCode.UNREACHABLE, () -> client.cluster().add("n4"));
     }

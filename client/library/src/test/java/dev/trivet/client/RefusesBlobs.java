@@ -8,7 +8,7 @@ import dev.trivet.proto.api.PutBlobResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
-/** Puts of a node that takes every byte and then refuses. */
+/** A blob service that receives an entire upload and then rejects it. */
 final class RefusesBlobs extends BlobsGrpc.BlobsImplBase {
   private final ErrorCode code;
 

@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Watch streams of a node that does what a test says: one part of the script for each stream. */
+/** A watch service that follows a test's script, with one part for each stream. */
 final class ScriptedWatches extends WatchGrpc.WatchImplBase {
-  /** What the node does on one stream, once it is asked for a watch. */
+  /** The node's behavior on one stream after it receives a watch request. */
   interface Part {
     void play(WatchCreateRequest request, StreamObserver<WatchResponse> answers);
   }
@@ -56,7 +56,7 @@ final class ScriptedWatches extends WatchGrpc.WatchImplBase {
         .build();
   }
 
-  /** What each stream began with. */
+  /** The first request of each stream. */
   List<WatchCreateRequest> asked() {
     return List.copyOf(asked);
   }

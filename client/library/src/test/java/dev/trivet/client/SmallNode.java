@@ -8,7 +8,6 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.PutResponse;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.RangeResponse;
-import dev.trivet.proto.log.RequestId;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -33,7 +32,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/** A gRPC server on loopback that counts calls, names a leader, and refuses or loses on request. */
+/**
+ * A gRPC server on loopback that counts calls and names a leader. Tests can make it reject requests
+ * or drop responses.
+ */
 public final class SmallNode implements AutoCloseable {
   private static final InetSocketAddress ANYWHERE =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -122,7 +124,7 @@ public final class SmallNode implements AutoCloseable {
     losing = true;
   }
 
-  /** Says that it applies numbered requests once; the next answers to writes are lost. */
+  /** Advertises deduplication, and drops the responses to the next writes. */
   void promisesAndLoses(int answers) {
     promising = true;
     answersToLose.set(answers);
@@ -134,7 +136,7 @@ public final class SmallNode implements AutoCloseable {
     isOlder = true;
   }
 
-  /** Once no answer is to be lost any more, so many writes are refused. */
+  /** Rejects this many writes after the last dropped response. */
   public void refusesAfterLosing(ErrorCode code, int times) {
     lateRefusal = code.name();
     lateRefusals.set(times);
@@ -150,26 +152,26 @@ public final class SmallNode implements AutoCloseable {
     readRefusal = code.name();
   }
 
-  /** So many reads come to a node that stands still. */
+  /** Leaves this many reads without a response. */
   void ignoresReads(int times) {
     readsToIgnore.set(times);
   }
 
-  /** The first read is answered when the second one comes, which gets no answer. */
+  /** Responds to the first read when the second arrives. The second gets no response. */
   void answersTheFirstReadLate() {
     answersLate = true;
   }
 
   /**
-   * Says that it applies numbered requests once. The first write takes until it is repeated, and
-   * its answer is too large to be kept for the repetition.
+   * Advertises deduplication. The first write completes only when it is retried, and its response
+   * is too large to be cached for the retry.
    */
   void answersTheFirstWriteLate() {
     promising = true;
     isSlowOnce = true;
   }
 
-  /** Who is told of each write that is done. */
+  /** Sets a listener for completed writes. */
   public void tells(Consumer<PutRequest> who) {
     listener = who;
   }
@@ -284,7 +286,7 @@ public final class SmallNode implements AutoCloseable {
             @Override
             public void close(Status status, Metadata trailers) {
               trailers.put(StatusMapper.LEADER, leader);
-              // What is lost tells nothing.
+              // A lost response does not advertise deduplication.
               if (promising && number != null && status.getCode() != LOST.getCode()) {
                 trailers.put(DeduplicationSupport.ONCE, "once");
               }

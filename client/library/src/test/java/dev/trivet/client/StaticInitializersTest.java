@@ -14,9 +14,9 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import org.junit.jupiter.api.Tag;
 
 /**
- * A virtual thread that waits until another one has initialized a class keeps its carrier (JDK 25).
- * On two processors two of them are enough that a lock goes to one that cannot run: an initializer
- * on a platform thread that wants it, too, stands still for ever.
+ * A virtual thread that waits for another thread to initialize a class pins its carrier (JDK 25).
+ * On two CPUs, two such threads are enough for a lock to pass to a virtual thread that cannot run.
+ * An initializer on a platform thread that needs the same lock then deadlocks.
  */
 @AnalyzeClasses(
     packages = {"dev.trivet.client", "dev.trivet.locks", "dev.trivet.mount", "dev.trivet.plugin"},

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Names below {@code .trivet.test}, as tests of this JVM set them, in place of a DNS server; all
- * others are the system's. Java is told to remember no answer.
+ * Resolves names under {@code .trivet.test} as this JVM's tests set them, and all others through
+ * the system. The JVM's DNS cache is disabled.
  */
 public final class TestNames extends InetAddressResolverProvider {
   private static final String DOMAIN = ".trivet.test";
@@ -22,7 +22,7 @@ public final class TestNames extends InetAddressResolverProvider {
     ADDRESSES.put(host, address);
   }
 
-  /** From now on nobody knows the name. */
+  /** Makes the name unresolvable. */
   static void forget(String host) {
     ADDRESSES.remove(host);
   }

@@ -19,8 +19,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Leases of a node that has bad moments: it answers no renewal on its first stream, and loses the
- * answer to its first revocation. No lease ends by itself. On request it has worse moments.
+ * A lease service that ignores renewals on its first stream, and drops the response to its first
+ * revocation. Leases never expire. Tests can enable further faults.
  */
 final class UnsteadyLeases extends LeaseGrpc.LeaseImplBase {
   private final Map<Long, Long> secondsById = new ConcurrentHashMap<>();
@@ -34,12 +34,12 @@ final class UnsteadyLeases extends LeaseGrpc.LeaseImplBase {
     return List.copyOf(revoked);
   }
 
-  /** The answer to the next grant is lost, and then there is no leader. */
+  /** Drops the response to the next grant, and then reports that there is no leader. */
   void loseTheLeader() {
     isLosingItsLeader = true;
   }
 
-  /** Nobody may renew this one. The renewal behind it has come by the time that this is said. */
+  /** Denies renewals of this lease. The error is sent only after the next renewal has arrived. */
   void refuse(long id) {
     refused = id;
   }

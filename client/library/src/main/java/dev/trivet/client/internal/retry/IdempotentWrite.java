@@ -120,7 +120,7 @@ final class IdempotentWrite<Q, A> {
         result.whenComplete(
             (ignored, ignoredFailure) -> {
               if (isSentTwice || result.isCancelled()) {
-                call.cancel("nobody waits for it any more", null);
+                call.cancel("the response is no longer needed", null);
               }
             });
   }

@@ -140,7 +140,7 @@ final class EndpointResolver extends NameResolver {
     cancelNext();
   }
 
-  /** Stands in until the channel has started this resolver. */
+  /** A placeholder until the channel has started this resolver. */
   private static final class NoListener extends Listener2 {
     @Override
     public void onResult(ResolutionResult result) {}

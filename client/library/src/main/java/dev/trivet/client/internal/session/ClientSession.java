@@ -90,7 +90,10 @@ public class ClientSession implements AutoCloseable {
     return true;
   }
 
-  /** One rejection proves nothing: the token of a mount that was cut off for long has expired. */
+  /**
+   * One rejection proves nothing: the token of a mount that was partitioned for a long time has
+   * expired.
+   */
   private boolean isHopeless(long beganNanos) {
     Long rejected = rejectedNanos;
     long now = clock.now();

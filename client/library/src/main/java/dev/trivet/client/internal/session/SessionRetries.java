@@ -26,8 +26,8 @@ public final class SessionRetries {
   static final Duration ATTEMPT = Duration.ofSeconds(4);
 
   /**
-   * A mount that gives up on a mutation is fenced, so it bears this many internal errors or periods
-   * of {@link #PATIENCE}.
+   * A mount that gives up on a mutation is fenced, so it tolerates this many internal errors or
+   * periods of {@link #PATIENCE}.
    */
   private static final int MUTATION_ROUNDS = 20;
 

@@ -88,7 +88,7 @@ final class LeaderFirstTest {
   }
 
   @Test
-  void aWriteRefusedByAFollowerIsRepeatedAtTheLeader() {
+  void aWriteRejectedByAFollowerIsRetriedAtTheLeader() {
     first.refuses(ErrorCode.NOT_LEADER, "b=" + second.endpoint());
     second.says("b=" + second.endpoint());
 
@@ -98,7 +98,7 @@ final class LeaderFirstTest {
   }
 
   @Test
-  void aWriteWhoseAnswerWasLostIsNotRepeated() {
+  void aWriteWhoseResponseWasLostIsNotRetried() {
     first.losesAnswers();
     second.losesAnswers();
 

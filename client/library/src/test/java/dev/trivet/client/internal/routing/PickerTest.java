@@ -25,7 +25,7 @@ final class PickerTest {
   private final LeaderHint hint = new LeaderHint(nanos::get);
 
   @Test
-  void aLeaderThatDidNotAnswerIsNotAskedNext() {
+  void anUnresponsiveLeaderIsNotPickedNext() {
     hint.learn("b=b:1");
     Subchannel leader = pick();
     hint.forget();
@@ -37,7 +37,7 @@ final class PickerTest {
   }
 
   @Test
-  void aLeaderThatDidNotAnswerIsAskedAgainLaterIfNoNodeNamesAnother() {
+  void anUnresponsiveLeaderIsPickedAgainLaterIfNoNodeNamesAnother() {
     hint.learn("b=b:1");
     hint.forget();
 
@@ -47,7 +47,7 @@ final class PickerTest {
   }
 
   @Test
-  void aNodeThatLeadsAgainIsAskedAgain() {
+  void aNodeThatLeadsAgainIsPickedAgain() {
     hint.learn("b=b:1");
     hint.forget();
 

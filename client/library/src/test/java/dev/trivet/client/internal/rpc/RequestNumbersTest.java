@@ -6,9 +6,9 @@ import dev.trivet.proto.log.RequestId;
 import org.junit.jupiter.api.Test;
 
 final class RequestNumbersTest {
-  /** One who gives a write up and one who gives it another number may both release the old one. */
+  /** Cancelling a write and giving it a new id may both release the old id. */
   @Test
-  void noTwoWritesShareALaneThoughANumberIsReleasedAgain() {
+  void noTwoWritesShareASlotEvenIfAnIdIsReleasedTwice() {
     RequestNumbers numbers = new RequestNumbers();
     RequestId old = take(numbers);
     numbers.release(old);

@@ -21,7 +21,7 @@ final class StatusMapperTest {
   }
 
   @Test
-  void whatANodeHasToSayIsReadFromItsTrailer() {
+  void aNodesErrorDetailsAreReadFromItsTrailer() {
     Metadata trailers = new Metadata();
     trailers.put(StatusMapper.ERROR, "NO_LEADER");
     trailers.put(StatusMapper.MESSAGE, "waits for n1 – näher".getBytes(UTF_8));

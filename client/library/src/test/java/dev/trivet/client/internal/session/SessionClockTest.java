@@ -61,9 +61,7 @@ final class SessionClockTest {
     assertThat(clock.awaitCertain(Duration.ofDays(1))).isFalse();
   }
 
-  /**
-   * The cluster counts from when it applied a renewal, somewhere between its sending and answer.
-   */
+  /** The cluster counts from when it applied a renewal, between the request and the response. */
   private static void run(Random random, long seed) {
     AtomicLong now = new AtomicLong(random.nextLong());
     SessionClock clock = new SessionClock(now::get, TIME_TO_LIVE, MARGIN, now.get());
