@@ -20,7 +20,7 @@ public final class ControlSocket implements AutoCloseable {
   }
 
   /**
-   * Begins to serve.
+   * Starts serving.
    *
    * @param handOver leaves the mounts to the caller and calls {@link #stopListening}, or throws
    */

@@ -64,7 +64,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
   public void exceptionCaught(ChannelHandlerContext connection, Throwable cause) {
     LOG.debug(
         getMarker("DriverConnection.a-connection-of-the-engine-ended"),
-        "a connection of the engine ended",
+        "a connection from Docker failed",
         cause);
     var _ = connection.close();
   }
@@ -76,7 +76,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
         JsonFormat.parser().merge(body, request);
       }
     } catch (InvalidProtocolBufferException e) {
-      return VolumeDriver.error("the call's body is no JSON object: " + e.getMessage());
+      return VolumeDriver.error("the call's body is not a JSON object: " + e.getMessage());
     }
     try {
       return driver.answer(path, request.build());

@@ -25,7 +25,7 @@ final class KernelMount implements OpenMount {
   /**
    * The names of a mount's descriptors in the keeper.
    *
-   * @param device tells the mount from an earlier one that a container still holds
+   * @param device distinguishes the mount from an earlier one that a container still holds
    */
   record Names(String volume, @Nullable String device) {
     String anchor() {

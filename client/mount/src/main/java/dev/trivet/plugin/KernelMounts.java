@@ -46,7 +46,7 @@ final class KernelMounts implements MountOpener {
     this.wait = wait;
   }
 
-  /** Begins to resume the mounts that the keeper has kept, and detaches all others. */
+  /** Starts resuming the mounts that the keeper holds, and detaches all others. */
   void resumeAll(LiveMounts mounts) throws IOException {
     Map<String, Descriptor> kept = keeper.descriptors();
     Set<String> unused = new HashSet<>(kept.keySet());

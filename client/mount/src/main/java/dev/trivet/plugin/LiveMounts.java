@@ -87,7 +87,7 @@ final class LiveMounts {
           }
           LOG.warn(
               getMarker("LiveMounts.the-mount-of-volume-is-dead-it-is-made-anew"),
-              "the mount of volume {} is dead: it is made anew",
+              "the mount of volume {} is dead; mounting it again",
               volume);
           var _ = beginClosing(mount);
         }
@@ -177,7 +177,7 @@ final class LiveMounts {
     }
   }
 
-  /** What the volume's mount does here, in words; null if there is none. */
+  /** The state of the volume's mount on this server, for display; null if there is none. */
   @Nullable String stateOf(String volume) {
     lock.lock();
     try {
@@ -415,7 +415,7 @@ final class LiveMounts {
       if (!mount.hasUsers() && mount.closing == null) {
         LOG.info(
             getMarker("LiveMounts.nobody-claimed-volume-it-is-unmounted"),
-            "nobody claimed volume {}: it is unmounted",
+            "no container claimed volume {}; unmounting it",
             mount.volume);
         var _ = beginClosing(mount);
       }

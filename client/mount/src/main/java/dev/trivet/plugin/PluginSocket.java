@@ -53,7 +53,7 @@ final class PluginSocket implements AutoCloseable {
   }
 
   /**
-   * Begins to serve. A socket that an earlier plugin left is taken over.
+   * Starts serving. A socket that an earlier plugin left is taken over.
    *
    * @throws IOException if the socket cannot be made
    */
@@ -114,7 +114,7 @@ final class PluginSocket implements AutoCloseable {
     } catch (TimeoutException _) {
       LOG.warn(
           getMarker("PluginSocket.calls-of-the-engine-were-still-under-way-at-the-end"),
-          "calls of the engine were still under way at the end");
+          "calls from Docker were still in flight at shutdown");
     }
     connections.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)

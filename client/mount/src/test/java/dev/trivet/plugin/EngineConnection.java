@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The engine's side of one connection that stays open: HTTP/1.1, one call after the other. */
+/** Docker's side of a persistent HTTP/1.1 connection, with sequential calls. */
 final class EngineConnection implements AutoCloseable {
   private final SocketChannel channel;
   private final BufferedReader reader;
@@ -27,7 +27,7 @@ final class EngineConnection implements AutoCloseable {
             new InputStreamReader(Channels.newInputStream(channel), StandardCharsets.UTF_8));
   }
 
-  /** The answer's object; its status line is looked at by {@link #status}. */
+  /** Returns the response's JSON object. Use {@link #status} for the status line. */
   Struct call(String path, String json) throws IOException {
     send(path, json);
     Struct.Builder answer = Struct.newBuilder();
@@ -42,7 +42,7 @@ final class EngineConnection implements AutoCloseable {
     return String.valueOf(status);
   }
 
-  /** What the call says is wrong; empty if nothing is. */
+  /** The call's error message; empty on success. */
   String error(String path, String json) throws IOException {
     return call(path, json).getFieldsOrThrow("Err").getStringValue();
   }

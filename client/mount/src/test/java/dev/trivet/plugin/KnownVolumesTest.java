@@ -62,7 +62,7 @@ final class KnownVolumesTest {
   }
 
   @Test
-  void aRestartedDriverAnswersForKnownNamesWhileTheClusterIsDown() throws IOException {
+  void aRestartedDriverReportsKnownNamesWhileTheClusterIsDown() throws IOException {
     // Docker never asked for this volume: the driver learns the name by itself.
     await().atMost(PATIENCE).until(() -> saved().contains("data"));
 

@@ -46,9 +46,9 @@ final class LiveMountsTest {
     assertThat(mounts.stateOf("v")).isNull();
   }
 
-  /** As copying files out of a container that runs asks for it. */
+  /** Docker does this when it copies files out of a running container. */
   @Test
-  void aMountThatOneIdAskedForTwiceEndsWhenBothAreTakenBack() {
+  void aVolumeMountedTwiceByOneIdNeedsTwoUnmounts() {
     mayOpen.release();
     mayClose.release();
     mounts.mount("v", "container", in(LONG));
@@ -62,7 +62,7 @@ final class LiveMountsTest {
   }
 
   @Test
-  void anEngineThatStartedAnewUnmountsOnceHoweverOftenTheLastOneMounted(@TempDir Path directory) {
+  void aRestartedDaemonUnmountsOnceHoweverOftenThePreviousOneMounted(@TempDir Path directory) {
     mayOpen.release();
     mayClose.release();
     try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"));
@@ -112,7 +112,7 @@ final class LiveMountsTest {
   }
 
   @Test
-  void aMountThatNobodyClaimedIsEndedAgain() {
+  void anUnclaimedMountIsClosed() {
     LiveMounts impatient = new LiveMounts(this::open, ROOT, SHORT);
     assertThatThrownBy(() -> impatient.mount("v", "one", in(SHORT)))
         .isInstanceOf(TrivetException.class);
@@ -142,7 +142,7 @@ final class LiveMountsTest {
   }
 
   @Test
-  void aDeadMountIsMadeAnewAndItsUsersAreForgotten() {
+  void aDeadMountIsReplacedAndItsUsersAreForgotten() {
     mayOpen.release(2);
     mayClose.release(2);
     mounts.mount("v", "old", in(LONG));

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The plugin on a real socket, with a cluster that takes connections and says nothing. */
+/** The plugin on a real socket, with a cluster that accepts connections but never responds. */
 @Timeout(120)
 @Tag("slow")
 final class VolumePluginTest {
@@ -69,7 +69,7 @@ final class VolumePluginTest {
   }
 
   @Test
-  void theEngineFindsAVolumeDriverOfGlobalScope() throws IOException {
+  void dockerFindsAVolumeDriverOfGlobalScope() throws IOException {
     Struct activated = engine.call("/Plugin.Activate", "");
     Struct capabilities = engine.call("/VolumeDriver.Capabilities", "{}");
 
@@ -86,7 +86,7 @@ final class VolumePluginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"Create", "Remove", "Get", "List", "Mount"})
-  void aCallIsAnsweredWhileTheClusterIsSilent(String call) throws IOException {
+  void aCallGetsAResponseWhileTheClusterIsUnresponsive(String call) throws IOException {
     String error = engine.error("/VolumeDriver." + call, VOLUME);
 
     assertThat(error).contains("not finished after 1800 ms").contains("so retry");
@@ -106,7 +106,7 @@ final class VolumePluginTest {
   }
 
   @Test
-  void anUnknownOptionIsRefusedByName() throws IOException {
+  void anUnknownOptionIsRejectedByName() throws IOException {
     String error =
         engine.error("/VolumeDriver.Create", "{\"Name\":\"v1\",\"Opts\":{\"color\":\"1g\"}}");
 
@@ -146,7 +146,7 @@ final class VolumePluginTest {
   }
 
   @Test
-  void aQuotaThatIsNoNumberIsRefusedWithWhatIsAllowed() throws IOException {
+  void anInvalidQuotaIsRejectedWithTheAllowedForms() throws IOException {
     String error =
         engine.error("/VolumeDriver.Create", "{\"Name\":\"v1\",\"Opts\":{\"quota\":\"1x\"}}");
 
@@ -155,17 +155,17 @@ final class VolumePluginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"../up", "a/b", ".", ""})
-  void aNameThatLeavesItsFolderIsRefused(String name) throws IOException {
+  void aNameThatLeavesItsDirectoryIsRejected(String name) throws IOException {
     String error = engine.error("/VolumeDriver.Mount", "{\"Name\":\"" + name + "\",\"ID\":\"i\"}");
 
     assertThat(error).contains("volume name '" + name + "'");
   }
 
   @Test
-  void aBodyThatIsNoJsonIsRefusedAndTheConnectionGoesOn() throws IOException {
+  void invalidJsonIsRejectedAndTheConnectionStaysOpen() throws IOException {
     String error = engine.error("/VolumeDriver.Get", "{nonsense");
 
-    assertThat(error).contains("no JSON");
+    assertThat(error).contains("not a JSON object");
     assertThat(engine.error("/Plugin.Activate", "")).isEmpty();
   }
 
@@ -185,7 +185,7 @@ final class VolumePluginTest {
   }
 
   @Test
-  void aPluginThatIsToldToStopAnswersUntilTheVolumesInUseAreUnmounted() throws Exception {
+  void aStoppingPluginServesUntilTheVolumesInUseAreUnmounted() throws Exception {
     Path path = folder.resolve("plugins/busy.sock");
     TrivetClient client = connect();
     LiveMounts mounts = new LiveMounts((_, _) -> new NoMount(), folder, Duration.ofMinutes(1));

@@ -1,4 +1,4 @@
-/** Tests of the volume driver: as the engine sees it, and its table of mounts by itself. */
+/** Tests of the volume driver through Docker's protocol, and of its mount table in isolation. */
 @NullMarked
 package dev.trivet.plugin;
 

@@ -36,9 +36,9 @@ record Access(Map<String, String> settings, Map<String, byte[]> files) {
   }
 
   /**
-   * What this process was given.
+   * Reads this process's credentials.
    *
-   * @param root above {@link #FOLDER}, which need not be there
+   * @param root the parent of {@link #FOLDER}, which need not exist
    */
   static Access given(Map<String, String> environment, Path root) throws IOException {
     Map<String, String> settings = new TreeMap<>(environment);

@@ -13,10 +13,10 @@ final class Archive {
   private Archive() {}
 
   /**
-   * A small directory with all that is in it.
+   * Archives a small directory recursively.
    *
-   * @param root what the archive's paths are relative to
-   * @throws IOException when busybox is not there, or could not read something
+   * @param root the directory that the archive's paths are relative to
+   * @throws IOException if busybox is missing or fails to read a file
    */
   static byte[] of(Path root, String folder) throws IOException {
     return tar(List.of("-C", root.toString(), folder));

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 
 /**
  * Installs the keeper as a managed plugin, the only kind of program that Docker starts before it
- * restores volumes and containers. It is no volume driver itself, so no volume depends on it and it
- * can be replaced or removed at any time.
+ * restores volumes and containers. It is not a volume driver itself, so no volume depends on it and
+ * it can be replaced or removed at any time.
  */
 final class KeeperPlugin {
   static final String NAME = "trivet-keeper";

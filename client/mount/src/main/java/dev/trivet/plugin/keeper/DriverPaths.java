@@ -12,7 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
  * @param mounts the directory in which volumes are mounted; it survives a reboot
  */
 public record DriverPaths(Path socket, Path mounts) {
-  /** A starting driver asks whoever serves the socket to give it up. */
+  /** A starting driver calls this to make the socket's current server release it. */
   public static final String YIELD_CALL = "/Trivet.Yield";
 
   public DriverPaths {
@@ -25,7 +25,7 @@ public record DriverPaths(Path socket, Path mounts) {
     return mounts.resolve(".known-volumes");
   }
 
-  /** Beside the socket, so it is usually in memory and empty after a reboot. */
+  /** Next to the socket, so it is usually in memory and empty after a reboot. */
   public Path stateDirectory() {
     return socket.resolveSibling(socket.getFileName() + ".state");
   }

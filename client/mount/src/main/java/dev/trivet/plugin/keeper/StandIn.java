@@ -70,7 +70,7 @@ final class StandIn {
       }
     } catch (IOException e) {
       if (!hasYielded) {
-        Keeper.log("stopped answering for the driver: " + e);
+        Keeper.log("stopped serving the driver's socket: " + e);
       }
     }
   }
@@ -89,7 +89,7 @@ final class StandIn {
         Channels.newOutputStream(connection).write(response.getBytes(UTF_8));
       }
     } catch (IOException | InterruptedException e) {
-      Keeper.log("failed to answer a call: " + e);
+      Keeper.log("failed to serve a call: " + e);
     } finally {
       connections.release();
     }

@@ -44,7 +44,7 @@ final class DriverContainerTest {
   }
 
   @Test
-  void aContainerOfOtherSettingsIsToldApart() {
+  void aContainerWithOtherSettingsIsDetected() {
     var container = new DriverContainer("trivet:1", "n1:2379", Access.free());
 
     assertThat(container.label())
@@ -54,7 +54,7 @@ final class DriverContainerTest {
   }
 
   @Test
-  void whatLetsTheAgentInIsHandedOnAndAChangedSecretMakesAnotherContainer(@TempDir Path root)
+  void theAgentsCredentialsArePassedOnAndAChangedSecretReplacesTheContainer(@TempDir Path root)
       throws Exception {
     Path folder = Files.createDirectories(root.resolve("run/secrets"));
     Files.writeString(folder.resolve("password"), "old");
@@ -84,7 +84,7 @@ final class DriverContainerTest {
   }
 
   @Test
-  void endpointsWithoutAPortAreRefused() {
+  void endpointsWithoutAPortAreRejected() {
     assertThatThrownBy(() -> new DriverContainer("trivet:1", "n1", Access.free()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("'n1'");

@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * An engine on a unix socket that tells what the test has it tell, 404 for all else, and does
- * nothing of what it is asked to do but remember it.
+ * A fake Docker daemon on a Unix socket. It returns the responses that a test has set, and 404 for
+ * other reads. It records changes without performing them.
  */
 final class TestEngine implements AutoCloseable {
   private final ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -49,7 +49,7 @@ final class TestEngine implements AutoCloseable {
         }
       }
     } catch (IOException _) {
-      // Closed, or the agent has gone away: its test says more.
+      // The server was closed, or the agent disconnected, which its test reports.
     }
   }
 

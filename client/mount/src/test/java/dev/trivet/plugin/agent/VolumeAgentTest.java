@@ -70,7 +70,7 @@ final class VolumeAgentTest {
   }
 
   @Test
-  void aDriverThatCanHandOverKeepsServingBesideItsSuccessor() {
+  void aDriverThatCanHandOverKeepsServingWhileItsSuccessorStarts() {
     engine.tells(KEEPER, "{Enabled:true,Config:{Description:older}}");
     engine.tells("/containers/json", IN_USE);
     engine.tells(
@@ -143,7 +143,7 @@ final class VolumeAgentTest {
   }
 
   @Test
-  void theDriverIsToldOfContainersUntilThatSucceedsAndThenOnlyOfChanges() throws Exception {
+  void containersAreReportedUntilThatSucceedsAndThenOnlyOnChanges() throws Exception {
     String mounts = "Mounts:[{Name:v,Driver:trivet},{Name:scratch,Driver:local}]";
     engine.tells(
         "/containers/json",
@@ -226,7 +226,7 @@ final class VolumeAgentTest {
   }
 
   @Test
-  void aDriverThatCannotAnswerIsReplacedWhateverTheEngineRemembers() {
+  void anUnresponsiveDriverIsReplacedWhateverDockerRemembers() {
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":true,\"Restarting\":false}}");
     engine.tells("/containers/json", "[]");
     engine.tells(VOLUMES, MOUNTED.replace("null", "[\"list trivet: it has no password\"]"));
@@ -237,7 +237,7 @@ final class VolumeAgentTest {
   }
 
   @Test
-  void aDriverThatServesNobodyIsReplacedThoughContainersHaveVolumes() {
+  void anIdleDriverIsReplacedThoughContainersHaveVolumes() {
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":false,\"Restarting\":false}}");
     engine.tells("/containers/json", IN_USE);
     agent.look();

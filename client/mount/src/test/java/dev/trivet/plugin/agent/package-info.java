@@ -1,4 +1,4 @@
-/** Tests of what the agent asks of Docker and reads from it; a real engine is in the swarm test. */
+/** Tests of the agent's requests to Docker. The swarm test uses a real daemon. */
 @NullMarked
 package dev.trivet.plugin.agent;
 
