@@ -88,7 +88,7 @@ final class BenchCommandsIT extends CommandsAtEtcd {
     assertThat(fewSamples).isEqualTo(2);
     assertThat(ofNothing).isEqualTo(2);
     assertThat(err.toString())
-        .contains("growth is told by 4 and more")
+        .contains("measuring growth needs at least 4")
         .contains("--max-growth needs");
   }
 

@@ -12,7 +12,7 @@ import java.util.List;
  * One name in an archive. Paths are bytes in any encoding, held as ISO 8859-1 strings.
  *
  * @param attributes without an inode number; not used for a hard link
- * @param hardLink the earlier path of the same file; empty if this entry is no hard link
+ * @param hardLink the earlier path of the same file; empty if this entry is not a hard link
  * @param data the ranges of a regular file that are not holes, in order
  */
 record ArchiveEntry(

@@ -65,7 +65,8 @@ final class BackupRun {
         update(RunUpdate.Step.RENEW, BackupResult.getDefaultInstance());
       }
     } catch (TrivetException e) {
-      progress.note("the cluster was not told that the backup is still running: " + e.getMessage());
+      progress.note(
+          "failed to report to the cluster that the backup is still running: " + e.getMessage());
     }
   }
 

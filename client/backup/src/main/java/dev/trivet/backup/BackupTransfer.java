@@ -55,7 +55,7 @@ public final class BackupTransfer {
    */
   public static BackupSummary run(
       TrivetClient client, Storage storage, Repository.Options options) {
-    // Fails within the client's timeout if no node is reachable; later calls are more patient.
+    // Fails within the client's timeout if no node is reachable; later calls retry for longer.
     var _ = client.cluster().status();
     BackupCalls calls = new BackupCalls(client);
     return BackupRun.around(

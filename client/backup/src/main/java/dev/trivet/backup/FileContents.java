@@ -23,7 +23,9 @@ import java.util.SequencedMap;
 final class FileContents {
   private static final int CACHED_PIECES = 8;
 
-  /** So many slices are sorted by extent, so that a fragmented file does not reread its pieces. */
+  /**
+   * This many slices are sorted by extent, so that a fragmented file does not reread its pieces.
+   */
   private static final int SORTED_SLICES = 100_000;
 
   /** Receives the ranges of a file that are not holes, in any order. */

@@ -38,8 +38,8 @@ public final class HistoryReport {
   }
 
   /**
-   * Adds a new backup, and removes those that were pruned without the cluster being told. A failure
-   * is only a note, because the backup exists.
+   * Adds a new backup, and removes those that were pruned without a report to the cluster. A
+   * failure is only a note, because the backup exists.
    */
   void added(BackupSummary backup, boolean isEncrypted) {
     try {

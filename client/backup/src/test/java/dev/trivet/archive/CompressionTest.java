@@ -76,7 +76,7 @@ final class CompressionTest {
   }
 
   @Test
-  void aZstdDictionaryIsAskedFor() {
+  void aZstdArchiveThatNeedsADictionaryIsReported() {
     assertThatThrownBy(() -> read(hex("28b52ffd 01 50 07 090000 78")))
         .hasMessageContaining("zstd -dc -D");
   }

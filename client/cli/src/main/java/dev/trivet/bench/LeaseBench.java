@@ -155,7 +155,7 @@ public final class LeaseBench {
     return (long) ((System.nanoTime() - beganNanos) / 1e9 * load.perSecond());
   }
 
-  /** Sends what is due by now, to one lease after the other. */
+  /** Sends the renewals that are due, round-robin over the leases. */
   private void tick() {
     due = dueByNow();
     while (sent < due && !idle.isEmpty()) {
@@ -213,7 +213,7 @@ public final class LeaseBench {
           }
         }
       } catch (IOException e) {
-        throw new IllegalStateException("an answer cannot be read", e);
+        throw new IllegalStateException("failed to parse a response", e);
       }
       answered(id, ttlSeconds);
     }

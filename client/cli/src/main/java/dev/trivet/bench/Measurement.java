@@ -27,7 +27,7 @@ final class Measurement {
     this.fromNanos = System.nanoTime();
   }
 
-  /** What the servers and this process have used. */
+  /** The resource usage of the servers and of this process. */
   private record Usage(ProcessUsage servers, ProcessUsage own) {
     static Usage of(List<Long> pids) {
       return new Usage(
@@ -57,14 +57,14 @@ final class Measurement {
     return measurement.end(op, clients);
   }
 
-  /** Begins to count now, until {@link #end}. */
+  /** Starts measuring, until {@link #end}. */
   static Measurement begin(Timing timing, WireClient wire, Meter meter)
       throws InterruptedException {
     return new Measurement(timing, wire, meter);
   }
 
   /**
-   * What was counted.
+   * Returns the measured results.
    *
    * @throws dev.trivet.errors.TrivetException UNREACHABLE if nothing succeeded
    */

@@ -102,7 +102,7 @@ public final class WatchBench {
       long deaf = bench.awaitTold();
       return deaf == 0
           ? report
-          : report.with(deaf, deaf + " watchers were not told of all puts within " + TOLD_WITHIN);
+          : report.with(deaf, deaf + " watchers did not receive all puts within " + TOLD_WITHIN);
     }
   }
 

@@ -43,8 +43,8 @@ import picocli.CommandLine.Option;
 /** The program {@code trivet} as far as it talks to nodes. */
 public final class Cli {
   /**
-   * A flag of the JVM, for programs that start commands of ours for ends of their own: the command
-   * takes nothing from the environment, and no file of settings.
+   * A JVM flag for programs that run Trivet's commands internally: the command ignores environment
+   * variables and the settings file.
    */
   public static final String WITHOUT_SETTINGS = "-Dtrivet.settings=none";
 
@@ -182,8 +182,8 @@ public final class Cli {
       String[] arguments,
       Map<String, String> environment,
       Supplier<CommandLine> all) {
-    // Nodes move: a name is looked up again after some seconds, not for the life of the process.
-    // gRPC keeps what it was told for as long as the property of the same name says, or for 30 s.
+    // Node addresses change, so DNS results are cached for a few seconds only. gRPC has its own
+    // cache, which follows the system property of the same name and defaults to 30 s.
     Security.setProperty(NAME_SECONDS, "5");
     System.setProperty(NAME_SECONDS, System.getProperty(NAME_SECONDS, "5"));
     String output = environment.get("TRIVET_OUTPUT");
@@ -200,7 +200,7 @@ public final class Cli {
       return code;
     }
     try {
-      // Help, and what else does not go by way of Output.
+      // Covers help and any other text that bypasses Output.
       Output.requireWritten(commandLine.getOut());
       return code;
     } catch (TrivetException e) {
@@ -224,7 +224,7 @@ public final class Cli {
         usageHelp = true,
         scope = CommandLine.ScopeType.INHERIT,
         description = "Show this help.")
-    @SuppressWarnings("unused") // picocli looks at the option, nobody at the field.
+    @SuppressWarnings("unused") // picocli handles the option; the field is never read.
     private boolean isHelpWanted;
 
     @Option(

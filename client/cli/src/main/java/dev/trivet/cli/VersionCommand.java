@@ -28,7 +28,7 @@ final class VersionCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** From the jar's manifest; classes that lie in a folder have none. */
+  /** From the jar's manifest. Classes loaded from a directory have none. */
   static String version() {
     String version = VersionCommand.class.getPackage().getImplementationVersion();
     return version == null ? "unpackaged" : version;

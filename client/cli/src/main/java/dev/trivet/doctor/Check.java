@@ -1,11 +1,11 @@
 package dev.trivet.doctor;
 
 /**
- * What one check found.
+ * The result of one check.
  *
- * @param subject what was looked at
- * @param found the value seen and the value allowed
- * @param next what to do; empty when all is well
+ * @param subject the item that was checked
+ * @param found the actual value and the allowed value
+ * @param next the remedy; empty if the check passed
  */
 public record Check(Grade grade, String subject, String found, String next) {
   /** Works, works badly, does not work. */

@@ -122,7 +122,7 @@ public final class NodeChecks {
       String subject, ClusterStatusResponse status, long before, long after) {
     String clock = subject + " clock";
     if (status.getClockMillis() == 0) {
-      return Check.warn(clock, "the node does not tell its clock", "update the node");
+      return Check.warn(clock, "the node does not report its time", "update the node");
     }
     long middle = before + (after - before) / 2;
     long difference = status.getClockMillis() - middle;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class LeaseBenchTest {
   @Test
-  void aStallShowsInEveryRenewalThatWasDueMeanwhile() throws Exception {
+  void aStallShowsInEveryRenewalThatWasDueDuringIt() throws Exception {
     StallingLeases leases = new StallingLeases(Duration.ofMillis(600));
 
     try (SmallNode node = SmallNode.with(leases)) {

@@ -17,8 +17,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Leases of a node that answers renewals at once, but for a while after the first. One stream; the
- * lock of this object guards all fields and the stream's answers.
+ * A lease service that stalls after the first renewal, and otherwise responds immediately. It
+ * serves one stream. This object's lock guards all fields and the stream's responses.
  */
 final class StallingLeases extends LeaseGrpc.LeaseImplBase {
   private final Executor afterTheStall;
@@ -30,7 +30,7 @@ final class StallingLeases extends LeaseGrpc.LeaseImplBase {
     this.afterTheStall = CompletableFuture.delayedExecutor(stall.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** How many renewals came before the first was answered, that one included. */
+  /** The number of renewals received before the first response, including the first renewal. */
   synchronized int askedMeanwhile() {
     return askedMeanwhile;
   }
@@ -50,7 +50,7 @@ final class StallingLeases extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> answers) {
-    // Without a handler, answering a caller that has gone would throw.
+    // Without a handler, responding to a cancelled call would throw.
     ((ServerCallStreamObserver<LeaseKeepAliveResponse>) answers).setOnCancelHandler(() -> {});
     return new StreamObserver<>() {
       @Override

@@ -11,11 +11,11 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Watches of a node that tells of each put all watchers but the first ones. */
+/** A watch service that delivers each put to all watchers except the first few. */
 final class ToldWatches extends WatchGrpc.WatchImplBase {
   private final int untold;
 
-  /** By the watchers' numbers. Guarded by this object's lock, as what is said to them. */
+  /** By watch id. This object's lock guards it and the responses to the watchers. */
   private final List<StreamObserver<WatchResponse>> watchers = new ArrayList<>();
 
   ToldWatches(int untold) {

@@ -35,7 +35,7 @@ final class WatchBenchTest {
   }
 
   @Test
-  void aWatcherThatIsToldNothingIsAnError() throws Exception {
+  void aWatcherThatReceivesNothingIsAnError() throws Exception {
     ToldWatches watches = new ToldWatches(1);
 
     try (SmallNode node = SmallNode.with(watches)) {
@@ -43,7 +43,7 @@ final class WatchBenchTest {
       LoadReport report = WatchBench.run(load(node), Access.OPEN);
 
       assertThat(report.errors()).isEqualTo(1);
-      assertThat(report.firstError()).startsWith("1 watchers were not told");
+      assertThat(report.firstError()).startsWith("1 watchers did not receive");
     }
   }
 

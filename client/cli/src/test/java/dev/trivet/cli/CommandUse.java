@@ -6,7 +6,7 @@ import java.io.Writer;
 import java.util.List;
 import java.util.Map;
 
-/** The command line in this process, with its output kept. */
+/** Runs the command line in this process and captures its output. */
 public final class CommandUse {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -21,7 +21,7 @@ public final class CommandUse {
     return run(new PrintWriter(out), environment, arguments);
   }
 
-  /** The same when what reads the output has gone. */
+  /** Runs a command whose standard output has been closed by its reader. */
   int runUnread(String... arguments) {
     return run(unread(), Map.of(), arguments);
   }

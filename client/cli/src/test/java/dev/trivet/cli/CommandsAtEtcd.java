@@ -14,7 +14,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests of commands at an etcd; what was said is kept until the next test begins. */
+/** Base class for tests of commands against etcd. Output is retained until the next test starts. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CommandsAtEtcd {
   EtcdProcess etcd;

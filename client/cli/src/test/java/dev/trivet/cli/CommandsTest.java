@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands say without a cluster: nobody there, or a node that knows keys alone. */
+/** Command output without a cluster: against a closed port, or a node that serves only keys. */
 @Tag("slow")
 final class CommandsTest {
   private final CommandUse use = new CommandUse();
@@ -35,7 +35,7 @@ final class CommandsTest {
   }
 
   @Test
-  void whatCannotBePrintedIsAnError() {
+  void aFailureToPrintIsAnError() {
     assertThat(use.runUnread("version", "--help")).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
     assertThat(use.runUnread("version", "-o", "value")).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
     assertThat(use.runUnread("version", "-o", "yaml")).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
@@ -85,7 +85,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aBlobWithoutAKeyIsRefused() {
+  void aBlobWithoutAKeyIsRejected() {
     assertThat(use.run("blob", "rm", "photos")).isEqualTo(2);
 
     assertThat(use.errors()).contains("'photos' has no key; expected BUCKET/KEY");
@@ -99,7 +99,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aSourceThatIsNoFileIsNamed() {
+  void aSourceThatIsNotAFileIsNamed() {
     String missing = folder.resolve("missing").toString();
 
     assertThat(use.run("blob", "cp", missing, "trivet:photos/x")).isEqualTo(3);
@@ -121,21 +121,21 @@ final class CommandsTest {
   }
 
   @Test
-  void aQuotaThatIsNoSizeIsRefused() {
+  void anInvalidQuotaIsRejected() {
     assertThat(use.run("volume", "create", "v", "--quota", "1x")).isEqualTo(2);
 
     assertThat(use.errors().getFirst()).contains("'1x'");
   }
 
   @Test
-  void aNegativeWaitIsRefusedWithWhatIsAllowed() {
+  void aNegativeWaitIsRejectedWithTheAllowedRange() {
     assertThat(use.run("cluster", "status", "--wait-whole", "-1")).isEqualTo(2);
 
     assertThat(use.errors()).contains("--wait-healthy is -1 s; it must be at least 0");
   }
 
   @Test
-  void aClusterThatDidNotBecomeWholeIsAFailedCheck() throws IOException {
+  void aClusterThatDidNotBecomeHealthyIsAFailedCheck() throws IOException {
     int code =
         use.run(
             "cluster",
@@ -152,12 +152,12 @@ final class CommandsTest {
   }
 
   @Test
-  void aClusterThatCannotBeAskedIsUnreachable() throws IOException {
+  void aClusterThatDoesNotRespondIsUnreachable() throws IOException {
     assertThat(use.run("cluster", "status", "--endpoints", deadEndpoint())).isEqualTo(4);
   }
 
   @Test
-  void aVolumeThatIsMadeForAMountWhereNobodyListensWasNotMade() throws IOException {
+  void creatingAVolumeForAMountAtAClosedPortIsNotApplied() throws IOException {
     int code =
         use.run(
             "mount",
@@ -173,7 +173,7 @@ final class CommandsTest {
   }
 
   @Test
-  void theDoctorTellsEachCheckAndFailsForANodeThatDoesNotAnswer() throws IOException {
+  void theDoctorReportsEachCheckAndFailsForAnUnresponsiveNode() throws IOException {
     int code = use.run("doctor", "--folder", folder.toString(), "--endpoints", node.endpoint());
 
     assertThat(code).isEqualTo(7);
@@ -187,7 +187,7 @@ final class CommandsTest {
   }
 
   @Test
-  void theDoctorFailsForAFolderThatCannotBeMeasured() throws IOException {
+  void theDoctorFailsForADirectoryThatCannotBeMeasured() throws IOException {
     use.run(
         "doctor", "--folder", folder.resolve("none").toString(), "--endpoints", node.endpoint());
 

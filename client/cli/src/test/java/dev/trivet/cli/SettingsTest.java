@@ -57,7 +57,7 @@ final class SettingsTest {
   }
 
   @Test
-  void whatOneCommandAloneHasIsNothingToTheOthers() throws IOException {
+  void oneCommandsSettingIsIgnoredByTheOthers() throws IOException {
     Path file = write("lock.ttl = 30\nelect.wait = 5\nget.limit = 5\n");
 
     assertThat(use.run(Map.of("TRIVET_CONFIG", file.toString()), "version")).isZero();
@@ -72,7 +72,7 @@ final class SettingsTest {
   }
 
   @Test
-  void whatOthersCallTrivetIsNoSetting() {
+  void trivetVariablesOfOtherProgramsAreNotSettings() {
     Map<String, String> foreign =
         Map.of(
             "TRIVET_SERVICE_HOST", "10.0.0.1",
@@ -88,7 +88,7 @@ final class SettingsTest {
   }
 
   @Test
-  void aPortThatNoContainerEngineSetIsASettingThatIsNothing() {
+  void aPortVariableThatNoContainerEngineSetIsAnUnknownSetting() {
     int code = use.run(Map.of("TRIVET_SERVE_PORT", "2379"), "version");
 
     assertThat(code).isEqualTo(2);

@@ -219,7 +219,7 @@ final class TypedInputTest {
     }
   }
 
-  /** Grants every lease, but asks for a user if the time to live is 401. */
+  /** Grants every lease, but requires authentication if the time to live is 401. */
   private static final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> response) {

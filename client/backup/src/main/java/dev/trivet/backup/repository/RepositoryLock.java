@@ -154,7 +154,7 @@ public final class RepositoryLock implements AutoCloseable {
     }
     if (isLost) {
       throw ErrorCode.REPOSITORY_LOCKED.exception(
-          "this command lost its lock on the repository, because it was paused or cut off");
+          "this command lost its lock on the repository, because it was paused or disconnected");
     }
   }
 

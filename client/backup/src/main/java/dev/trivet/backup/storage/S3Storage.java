@@ -38,7 +38,7 @@ import software.amazon.awssdk.utils.Md5Utils;
 public final class S3Storage implements Storage {
   private static final int ATTEMPTS = 6;
 
-  /** Where and as whom to connect. */
+  /** The server's address and the credentials. */
   public record Endpoint(URI uri, String region, String accessKeyId, String secretKey) {
     @Override
     public String toString() {

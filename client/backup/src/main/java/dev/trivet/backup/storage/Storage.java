@@ -21,7 +21,7 @@ public interface Storage extends AutoCloseable {
   /** Creates or replaces a file atomically. It is durable after the next {@link #sync}. */
   void put(String name, byte[] content);
 
-  /** Null if there is no such file. A file that is too large is cut off. */
+  /** Null if there is no such file. A file that is too large is truncated. */
   byte @Nullable [] get(String name);
 
   /** Does nothing if there is no such file. */

@@ -40,7 +40,7 @@ final class Answer<A extends MessageLite> implements Receiver {
     try {
       answer = parsing.from(message);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an answer cannot be read", e);
+      throw new IllegalStateException("failed to parse a response", e);
     }
   }
 

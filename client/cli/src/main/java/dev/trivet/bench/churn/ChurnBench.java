@@ -104,7 +104,7 @@ public final class ChurnBench {
     try {
       return revision.get(PREPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw ErrorCode.UNREACHABLE.exception("cannot delete what an earlier run left", e);
+      throw ErrorCode.UNREACHABLE.exception("failed to delete the keys of an earlier run", e);
     }
   }
 
@@ -215,14 +215,14 @@ public final class ChurnBench {
   private boolean stop() {
     connections.stop();
     if (!writers.isQuiet()) {
-      tally.failed("writes were not answered in " + TOLD_WITHIN);
+      tally.failed("writes got no response within " + TOLD_WITHIN);
     }
     for (Watcher watcher : watchers) {
       if (!watcher.hasAll()) {
         tally.violated(
             new Violation(
                 Violation.Kind.MISSED,
-                "a watcher was not told of all writes within " + TOLD_WITHIN + " of the end"));
+                "a watcher did not receive all writes within " + TOLD_WITHIN + " of the end"));
       }
     }
     return true;

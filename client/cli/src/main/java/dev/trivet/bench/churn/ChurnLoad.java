@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What to do to the servers, for how long, and what to look at.
+ * The parameters of a churn run.
  *
  * @param endpoints each "host:port"; everything is spread over them evenly
  * @param connections to each endpoint
@@ -77,7 +77,7 @@ public record ChurnLoad(
         !folders.isEmpty() || !timing.pids().isEmpty(), "--max-growth needs --data-dir or --pids");
     require(
         samples() >= FEWEST_SAMPLES_OF_GROWTH,
-        "%s with a sample every %s are %d samples: growth is told by %d and more"
+        "%s with a sample every %s gives %d samples; measuring growth needs at least %d"
             .formatted(timing.measured(), sampleEvery, samples(), FEWEST_SAMPLES_OF_GROWTH));
   }
 

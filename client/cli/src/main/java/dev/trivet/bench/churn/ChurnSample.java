@@ -1,7 +1,7 @@
 package dev.trivet.bench.churn;
 
 /**
- * What happened since the sample before, what is there now, and what went wrong so far.
+ * The activity since the previous sample, the current sizes, and the failures so far.
  *
  * @param seconds since counting began
  * @param writesPerSecond transactions that succeeded

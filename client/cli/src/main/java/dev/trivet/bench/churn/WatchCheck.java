@@ -87,7 +87,8 @@ final class WatchCheck {
     if (revision <= told) {
       violated(
           Kind.MISSED,
-          "the write of revision %d was not told, but revision %d was".formatted(revision, told));
+          "the write of revision %d was not delivered, but revision %d was"
+              .formatted(revision, told));
       return;
     }
     awaited.add(revision);
@@ -99,7 +100,8 @@ final class WatchCheck {
     if (revision <= told) {
       violated(
           Kind.REPEATED,
-          "an event of revision %d came when revision %d had been told".formatted(revision, told));
+          "an event of revision %d arrived after revision %d was delivered"
+              .formatted(revision, told));
       return;
     }
     missedBefore(revision);
@@ -125,7 +127,7 @@ final class WatchCheck {
     if (!said.equals(before)) {
       violated(
           Kind.WRONG_PREVIOUS,
-          "the event of revision %d of %s says that before it was %s, but what was told is %s"
+          "the event of revision %d of %s has the previous value %s, but the last one delivered was %s"
               .formatted(
                   event.getKv().getModRevision(),
                   event.getKv().getKey().toStringUtf8(),
@@ -139,7 +141,8 @@ final class WatchCheck {
     if (revision < told) {
       violated(
           Kind.PROGRESS_BACK,
-          "progress to revision %d came when revision %d had been told".formatted(revision, told));
+          "progress to revision %d arrived after revision %d was delivered"
+              .formatted(revision, told));
       return;
     }
     missedBefore(revision + 1);
@@ -151,7 +154,7 @@ final class WatchCheck {
     for (long each : missed) {
       violated(
           Kind.MISSED,
-          "the write of revision %d was not told before that of revision %d"
+          "the write of revision %d was not delivered before that of revision %d"
               .formatted(each, revision));
     }
     missed.clear();

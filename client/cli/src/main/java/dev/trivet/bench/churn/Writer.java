@@ -33,7 +33,7 @@ final class Writer {
   private long created;
 
   /**
-   * What the writers have in common.
+   * State shared by all writers.
    *
    * @param acknowledged given the revision of each write that was acknowledged
    * @param free given a writer that may write again
@@ -144,7 +144,7 @@ final class Writer {
         .orElse(0L);
   }
 
-  /** As an apiserver does: what was read is what the next transaction compares with. */
+  /** Like kube-apiserver, the next transaction compares with the value that was read. */
   private void adopt(Pod pod, TxnResponse answer) {
     long found = found(answer);
     if (found == 0) {

@@ -12,7 +12,7 @@ public final class WireCall {
   final int stream;
   final Receiver receiver;
 
-  /** What this stream may still send, in bytes. */
+  /** This stream's remaining send window, in bytes. */
   int sendWindow;
 
   /** Received bytes for which no window update was sent yet. */

@@ -93,7 +93,7 @@ public final class WireClient implements AutoCloseable {
     return connection;
   }
 
-  /** The node's certificate must be for the host, as for every client of ours. */
+  /** The node's certificate must match the host, as in the client library. */
   private void encrypt(SocketChannel channel, InetSocketAddress address) {
     SslContext encryption = access.encryption();
     if (encryption != null) {

@@ -202,7 +202,7 @@ public final class BackupCommand {
     return 0;
   }
 
-  /** The prune has succeeded, whether or not the cluster can be told. */
+  /** The prune has succeeded even if this report fails. */
   static void reportPruned(PruneReport report, Repository repository, Connection connection) {
     try (TrivetClient client = connection.connect()) {
       new HistoryReport(client, repository).pruned(report.getRemovedIdsList());

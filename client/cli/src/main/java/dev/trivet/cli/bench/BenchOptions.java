@@ -15,7 +15,7 @@ import java.util.Locale;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What the bench commands have in common: where, how long, and how the result is shown. */
+/** The options common to the bench commands: endpoints, duration and output format. */
 final class BenchOptions {
   private static final double THOUSAND = 1e3;
 

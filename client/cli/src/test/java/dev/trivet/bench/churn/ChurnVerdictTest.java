@@ -26,13 +26,13 @@ final class ChurnVerdictTest {
   }
 
   @Test
-  void aRunOfTooFewSamplesSaysNothing() {
+  void aRunWithTooFewSamplesIsInconclusive() {
     assertThat(ChurnVerdict.growth(disks(5), ChurnSample::diskMiB)).isZero();
     assertThat(ChurnVerdict.growth(disks(), ChurnSample::diskMiB)).isZero();
   }
 
   @Test
-  void whatGrewBeyondTheLimitIsNamed() {
+  void growthBeyondTheLimitIsReported() {
     ChurnVerdict verdict = new ChurnVerdict(1.2, 3, 0, 0, "", "");
 
     assertThat(verdict.growthAbove(0)).as("no limit").isEmpty();
@@ -43,7 +43,7 @@ final class ChurnVerdictTest {
   }
 
   @Test
-  void whereNothingHadASizeNobodyCanSayThatItDidNotGrow() {
+  void growthIsUnknownIfNoSizeWasMeasured() {
     assertThat(new ChurnVerdict(0, 0, 0, 0, "", "").growthAbove(2)).isNotEmpty();
   }
 

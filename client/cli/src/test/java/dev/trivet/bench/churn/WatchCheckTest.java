@@ -18,7 +18,7 @@ final class WatchCheckTest {
   private final WatchCheck check = new WatchCheck(10, violation -> found.add(violation.kind()));
 
   @Test
-  void aLifeOfAnObjectIsNoViolation() {
+  void anObjectsNormalLifecycleIsNotAViolation() {
     check.acknowledged(11);
     check.event(put(CREATED));
     check.event(put(UPDATED, CREATED));
@@ -52,7 +52,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aWriteAcknowledgedAfterALaterOneWasToldIsMissed() {
+  void aWriteAcknowledgedAfterALaterOneWasDeliveredIsMissed() {
     check.event(put(object("b", 12, 12, 1, "")));
 
     check.acknowledged(11);
@@ -61,7 +61,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aWriteThatIsNotToldYetIsAwaited() {
+  void anUndeliveredWriteIsAwaited() {
     check.acknowledged(11);
 
     assertThat(found).isEmpty();
@@ -87,7 +87,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aPreviousValueThatWasNotToldIsWrong() {
+  void aPreviousValueThatWasNotDeliveredIsWrong() {
     check.event(put(CREATED));
 
     check.event(put(UPDATED, object("a", 11, 11, 1, "other")));
@@ -96,7 +96,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aPreviousValueThatIsNotSaidIsWrong() {
+  void aMissingPreviousValueIsWrong() {
     check.event(put(CREATED));
 
     check.event(put(UPDATED));
@@ -105,7 +105,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aPreviousValueOfAnObjectThatWasNeverToldIsWrong() {
+  void aPreviousValueOfAnUnseenObjectIsWrong() {
     check.event(put(UPDATED, CREATED));
 
     assertThat(found).containsExactly(Kind.WRONG_PREVIOUS);
@@ -122,7 +122,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void aWatchThatBeganAgainDoesNotKnowWhatWasBefore() {
+  void aRestartedWatchForgetsPreviousValues() {
     check.acknowledged(11);
 
     check.beginAgain(11);
@@ -143,7 +143,7 @@ final class WatchCheckTest {
   }
 
   @Test
-  void progressBehindAnEventIsAViolation() {
+  void progressBelowADeliveredRevisionIsAViolation() {
     check.event(put(object("b", 12, 12, 1, "")));
 
     check.progress(11);

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code trivet cluster add} at a cluster whose answers get lost. */
+/** {@code trivet cluster add} against a cluster whose responses are lost. */
 final class ClusterAddCommandTest {
-  /** Admits whoever comes, and tells of the first promotions nothing. */
+  /** Adds any node as a member, and drops the responses to the first promotions. */
   private static final class Forgetful extends AdminGrpc.AdminImplBase {
     private final AtomicInteger promotions = new AtomicInteger();
 
@@ -113,7 +113,7 @@ final class ClusterAddCommandTest {
   }
 
   @Test
-  void aNodeThatWasAdmittedGetsItsVoteThoughAnswersAreLost() throws IOException {
+  void anAddedNodeIsPromotedDespiteLostResponses() throws IOException {
     Forgetful cluster = new Forgetful();
     CommandUse use = new CommandUse();
     try (SmallNode node = SmallNode.with(cluster)) {

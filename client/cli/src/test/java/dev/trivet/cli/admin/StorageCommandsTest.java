@@ -103,7 +103,7 @@ final class StorageCommandsTest {
   }
 
   @Test
-  void aDrainThatIsCancelledIsNoSuccess() throws IOException {
+  void aCancelledDrainFails() throws IOException {
     cluster.layouts.addAll(List.of(layout(9, true), layout(0, false)));
 
     assertThat(run("drain n4 --wait")).isEqualTo(7);

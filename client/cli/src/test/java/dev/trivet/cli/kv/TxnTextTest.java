@@ -59,7 +59,7 @@ final class TxnTextTest {
   }
 
   @Test
-  void whatCannotBeReadSaysWhatIsAllowed() {
+  void aSyntaxErrorNamesTheAllowedForms() {
     assertWrong("mod(k)", "", "expected a comparison like");
     assertWrong("size(k) = 1", "", "expected mod, create");
     assertWrong("mod(k) = x", "", "must be compared with a number");
