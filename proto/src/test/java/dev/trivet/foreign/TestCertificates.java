@@ -9,14 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An authority and what it signs, made by openssl in one folder: NAME.pem and NAME.key, for
- * 127.0.0.1 and localhost, for both ends of connections.
+ * A CA and its certificates, created by openssl in one directory: NAME.pem and NAME.key, valid for
+ * 127.0.0.1 and localhost, as client and as server.
  */
 public final class TestCertificates {
   private final Path folder;
   private final String authority;
 
-  /** A new authority in a folder, which may hold others. */
+  /** Creates a CA in a directory, which may hold others. */
   public TestCertificates(Path folder, String authority) throws Exception {
     this.folder = folder;
     this.authority = authority;
@@ -66,7 +66,7 @@ public final class TestCertificates {
     return this;
   }
 
-  /** Runs openssl in the folder. */
+  /** Runs openssl in the directory. */
   @SafeVarargs
   public final void openssl(List<String>... arguments) throws Exception {
     List<String> command = new ArrayList<>();
