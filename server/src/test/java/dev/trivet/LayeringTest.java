@@ -8,7 +8,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The floors of docs/design/architecture.md. A broken rule prints its reason. */
+/** The layers of docs/design/architecture.md. A broken rule prints its reason. */
 @AnalyzeClasses(packages = "dev.trivet", importOptions = ImportOption.DoNotIncludeTests.class)
 final class LayeringTest {
   @ArchTest

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class PortsTest {
   @Test
-  void nodesThatAskOneAfterTheOtherGetDifferentPortsThoughNobodyListensYet() {
+  void successiveNodesGetDifferentPortsBeforeAnyIsBound() {
     List<Integer> ports =
         Stream.generate(() -> Ports.free(2)).limit(500).flatMap(List::stream).toList();
 

@@ -80,9 +80,8 @@ public final class ApiCluster implements AutoCloseable {
   }
 
   /**
-   * What a call comes to, which is made again as long as nobody leads: a JVM that stands still for
-   * a second costs the leader its place, and that is not what these tests are about. Such a call
-   * may be done more than once.
+   * Returns a call's result, retrying while there is no leader: a JVM pause of a second causes an
+   * election, which these tests are not about. The call may be applied more than once.
    */
   public <T> T whenLed(Supplier<T> call) {
     long end = System.nanoTime() + PATIENCE.toNanos();
@@ -116,7 +115,7 @@ public final class ApiCluster implements AutoCloseable {
     return nodes.stream().map(node -> node.self.clientAddress()).collect(Collectors.joining(","));
   }
 
-  /** What a node that leads does beside its service, which the nodes of these tests do not have. */
+  /** Runs the leader's background duties, which the nodes of these tests lack. */
   public void removeHistoryUntil(BooleanSupplier isOver, Duration limit) {
     ApiNode leader = leader();
     long term = leader.replica.leadership().term();

@@ -48,11 +48,11 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One node of the tests' cluster: all floors up to the client port, wired as a node would. */
+/** One node of the test cluster: all layers up to the client port, wired as in a real node. */
 public final class ApiNode implements AutoCloseable {
   static final String CLUSTER = "00000000000000c1";
 
-  /** After so long a watcher that asks for it is told of progress. */
+  /** The interval of progress notifications. */
   private static final Duration WATCH_IDLE = Duration.ofMillis(200);
 
   public static final long DISK_BYTES = 1L << 40;

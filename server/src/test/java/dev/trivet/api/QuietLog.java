@@ -7,7 +7,7 @@ import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
 import java.util.concurrent.CompletableFuture;
 
-/** A log that nobody leads and that takes nothing, for what only asks who leads. */
+/** A log that has no leader and accepts nothing, for code that only looks up the leader. */
 public class QuietLog implements CommandLog {
   @Override
   public CompletableFuture<Committed> propose(Command command) {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each operation on extents' files fails once; a node that goes on must be whole, as must its next
- * start.
+ * Each operation on extent files fails once. The node must stay consistent, both while running and
+ * after a restart.
  */
 final class ExtentFailuresTest {
   private static final ExtentId OLD = ExtentId.parse("0123456789abcdef0123456789abcdef");

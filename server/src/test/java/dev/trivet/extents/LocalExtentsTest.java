@@ -106,7 +106,7 @@ final class LocalExtentsTest {
   }
 
   @Test
-  void aTruncatedFileIsRefused() throws IOException {
+  void aTruncatedFileIsRejected() throws IOException {
     byte[] payload = Bytes.random(new Random(1), 100_000);
     Bytes.store(open(), ID, payload);
     byte[] intact = Files.readAllBytes(file());
@@ -203,7 +203,7 @@ final class LocalExtentsTest {
   }
 
   @Test
-  void whoStillReadsADamagedFileDoesNotHaveTheHealedOneSetAside() throws IOException {
+  void aReaderOfADamagedFileDoesNotSetItsReplacementAside() throws IOException {
     byte[] payload = Bytes.random(new Random(3), 6 * BLOCK);
     LocalExtents local = open();
     Bytes.store(local, ID, payload);

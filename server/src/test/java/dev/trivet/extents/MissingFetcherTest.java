@@ -49,7 +49,7 @@ final class MissingFetcherTest {
     nodes.startAll();
   }
 
-  /** Who writes may name its beginning alone. */
+  /** A writer may reference only its beginning. */
   @ParameterizedTest
   @ValueSource(ints = {700_000, 100_000})
   void aNodeThatMissedAnExtentFetchesAllOfItHoweverMuchIsNamed(int named) throws IOException {
@@ -115,7 +115,7 @@ final class MissingFetcherTest {
   }
 
   @Test
-  void anExtentThatNobodyHoldsIsFetchedWhenAHolderComesBack() throws IOException {
+  void anUnavailableExtentIsFetchedWhenAHolderReturns() throws IOException {
     nodes.stop(2);
     Extent extent = upload();
     nodes.start(2);
@@ -172,7 +172,7 @@ final class MissingFetcherTest {
   }
 
   @Test
-  void aDamagedCopyThatNobodyReadsIsFoundAndHealed() throws Exception {
+  void anUnreadDamagedCopyIsFoundAndRepaired() throws Exception {
     restartAll();
     Extent lost = upload();
     Extent extent = upload();
@@ -231,14 +231,14 @@ final class MissingFetcherTest {
   }
 
   @Test
-  void aNodeTellsOfMissingExtentsUntilItHasComparedItsStateWithItsDisk() throws IOException {
+  void aNodeReportsMissingExtentsUntilItHasComparedItsStateWithItsDisk() throws IOException {
     restartAll();
     ExtentNode node = nodes.node(1);
 
     assertThat(node.extents.missingCount()).isPositive();
     node.fetcher.start();
     await().atMost(PATIENCE).until(() -> node.extents.missingCount() == 0);
-    // Without its thread nobody compares.
+    // No comparison runs without its thread.
     node.fetcher.close();
     node.fetcher.onRestored();
     assertThat(node.extents.missingCount()).isPositive();

@@ -156,7 +156,7 @@ final class QuorumExtentsTest {
   }
 
   @Test
-  void withTwoNodesDownAnUploadIsRefused() {
+  void withTwoNodesDownAnUploadIsRejected() {
     nodes.stop(1);
     nodes.stop(2);
 
@@ -243,7 +243,7 @@ final class QuorumExtentsTest {
   }
 
   @Test
-  void aDamagedCopyIsAnsweredFromAnotherNodeWithoutGapOrRepetition() throws IOException {
+  void aReadOfADamagedCopyContinuesOnAnotherNodeWithoutGapOrRepetition() throws IOException {
     byte[] payload = Bytes.random(new Random(6), 2 * MIB);
     ExtentId id = upload(nodes.node(0), payload);
     await().atMost(PATIENCE).until(() -> nodes.copies(id) == 3);
@@ -271,7 +271,7 @@ final class QuorumExtentsTest {
 
   /** The last bytes are there, and then the connection breaks instead of ending well. */
   @Test
-  void aRangeEndsWhereItWasAskedToThoughTheNodeIsLostRightBehindIt() throws IOException {
+  void aRangeEndsAsRequestedEvenIfTheNodeFailsRightAfterIt() throws IOException {
     Random random = new Random(8);
     byte[] payload = Bytes.random(random, MIB);
     nodes.stop(0);
@@ -333,7 +333,7 @@ final class QuorumExtentsTest {
   }
 
   @Test
-  void whoHasATurnBeginsItsNextExtentBeforeThoseWhoWaitForOne() throws InterruptedException {
+  void anUploadWithAPermitBeginsItsNextExtentBeforeTheWaitingOnes() throws InterruptedException {
     QuorumExtents extents = nodes.node(0).extents;
     List<ExtentStorage.Upload> open =
         Stream.generate(extents::begin).limit(QuorumExtents.MAX_STREAMED).toList();
@@ -372,7 +372,7 @@ final class QuorumExtentsTest {
   }
 
   @Test
-  void whatNobodyHoldsIsUnavailable() {
+  void anExtentWithoutAHolderIsUnavailable() {
     ExtentId id = upload(nodes.node(0), new byte[1000]);
     await().atMost(PATIENCE).until(() -> nodes.copies(id) == 3);
     nodes.running().forEach(node -> node.local.delete(id));
@@ -398,7 +398,7 @@ final class QuorumExtentsTest {
   }
 
   @Test
-  void aRangeBeyondTheExtentIsRefusedHereAndElsewhere() {
+  void aRangeBeyondTheExtentIsRejectedHereAndElsewhere() {
     ExtentId id = upload(nodes.node(0), new byte[1000]);
     await().atMost(PATIENCE).until(() -> nodes.copies(id) == 3);
     nodes.node(1).local.delete(id);
@@ -501,7 +501,7 @@ final class QuorumExtentsTest {
     return collected.bytes();
   }
 
-  /** In a stopped node's place: the kernel takes connections, and nobody ever answers on them. */
+  /** Stands in for a paused node: the kernel accepts connections, but nothing responds. */
   private static ServerSocket deaf(int node) throws IOException {
     ServerSocket socket = new ServerSocket();
     socket.setReuseAddress(true);

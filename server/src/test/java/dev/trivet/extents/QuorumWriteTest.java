@@ -33,7 +33,7 @@ final class QuorumWriteTest {
   }
 
   @Test
-  void anUploadWhoseTimeIsOverIsNotTakenForOneThatTheNodesRefused() throws InterruptedException {
+  void anUploadTimeoutIsNotReportedAsARejection() throws InterruptedException {
     QuorumWrite quorumWrite = startWithoutTime();
     assertThat(ended.await(30, TimeUnit.SECONDS)).isTrue();
 
@@ -41,7 +41,7 @@ final class QuorumWriteTest {
   }
 
   @Test
-  void whatAFullDiskAndANodeThatIsDownRefuseMayBeTriedAgain() {
+  void aWriteIsRetryableWithOneDiskFullAndOneNodeDown() {
     QuorumWrite quorumWrite =
         start(voter(null), voter(ErrorCode.NO_SPACE), voter(ErrorCode.UNREACHABLE));
 
@@ -49,7 +49,7 @@ final class QuorumWriteTest {
   }
 
   @Test
-  void whatAMajorityOfFullDisksRefusesNeedsSpace() {
+  void aWriteFailsForLackOfSpaceIfAMajorityOfDisksIsFull() {
     QuorumWrite quorumWrite =
         start(voter(null), voter(ErrorCode.NO_SPACE), voter(ErrorCode.NO_SPACE));
 

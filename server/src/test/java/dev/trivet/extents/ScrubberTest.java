@@ -15,7 +15,7 @@ final class ScrubberTest {
   @TempDir Path folder;
 
   @Test
-  void aFileThatDoesNotTellItsAgeIsReadWithoutEndingThePass() throws Exception {
+  void aFileOfUnknownAgeIsReadWithoutEndingThePass() throws Exception {
     ExtentId id = Bytes.id(new Random(1));
     Bytes.store(LocalExtents.open(folder), id, new byte[10]);
     String name = id + ".extent";

@@ -270,7 +270,7 @@ final class SweeperTest {
   }
 
   @Test
-  void anOrphanThatDoesNotTellItsAgeStaysAndTheOthersGo() throws Exception {
+  void anOrphanOfUnknownAgeStaysAndTheOthersAreDeleted() throws Exception {
     ExtentId lost = staged(began);
     ExtentId orphan = staged(began);
     passTime(61 * MINUTE);

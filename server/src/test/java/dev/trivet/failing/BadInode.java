@@ -6,7 +6,7 @@ import java.nio.file.Path;
 public final class BadInode {
   private BadInode() {}
 
-  /** A real folder in which a file of this name is listed, tells no attributes and stays. */
+  /** A real directory in which a file with this name is listed, but stat and unlink fail. */
   public static Path in(Path real, String name) {
     return FailingFiles.at(real, Failure.badInode(name));
   }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 public final class BadSector {
   private BadSector() {}
 
-  /** A real folder in whose files this byte cannot be read, at no other time than by position. */
+  /** A real directory in whose files positional reads of this byte fail. */
   public static Path in(Path real, long position) {
     return FailingFiles.at(real, Failure.badSector(position));
   }

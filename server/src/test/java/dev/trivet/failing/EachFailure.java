@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Runs the same work again and again, each time on a folder of its own, with one operation failing:
- * the first of each kind, the second, ... until a run is untouched.
+ * Repeats the same work, each time in a new directory and with one operation failing: the first of
+ * each kind, then the second, until a run meets no failure.
  */
 public final class EachFailure {
   /** More operations than any work here has: a loop that does not end is a mistake. */
@@ -24,9 +24,9 @@ public final class EachFailure {
   }
 
   /**
-   * Counts from the begin of each run.
+   * Counts from the start of each run.
    *
-   * @param home an empty folder
+   * @param home an empty directory
    */
   public EachFailure(Path home) {
     this(home, true);
@@ -37,15 +37,16 @@ public final class EachFailure {
     return new EachFailure(home, false);
   }
 
-  /** What is done, and what must be so afterwards. Each run has new folders. */
+  /** The work and its postconditions. Each run has new directories. */
   @FunctionalInterface
   public interface Run {
     /**
-     * Prepares, works, and judges.
+     * Prepares, runs and checks the work.
      *
-     * @param real the folder where nothing fails; to prepare before, and for what a restart finds
-     * @param failing the same folder, for the work: an operation on it may fail
-     * @param failure which one
+     * @param real the directory without faults, for preparation and for checking what a restart
+     *     finds
+     * @param failing the same directory, for the work: an operation on it may fail
+     * @param failure the operation that fails
      */
     void with(Path real, Path failing, Failure failure) throws IOException;
   }

@@ -64,7 +64,7 @@ final class FailingChannel extends FileChannel {
 
   @Override
   public void force(boolean withMetadata) throws IOException {
-    // The real one is left out: nobody cuts the power here, and the loops have thousands.
+    // Skips the real sync: these tests simulate no power loss, and would sync thousands of times.
     failure.before(Kind.FORCE, path);
   }
 

@@ -26,8 +26,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real files, of which one operation fails. Listing folders and asking for attributes never
- * fail, but after a {@link Failure.Manner#FROM_THERE_ON} and with a {@link BadInode}.
+ * The real files, with one failing operation. Listing directories and reading attributes fail only
+ * after a {@link Failure.Manner#FROM_THERE_ON} or with a {@link BadInode}.
  */
 @SuppressWarnings("NullAway") // The JDK's interface takes and gives null.
 final class FailingFiles extends FileSystemProvider {

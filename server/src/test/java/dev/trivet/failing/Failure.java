@@ -27,7 +27,7 @@ public final class Failure {
     /** Of bytes, and changes of a file's length. */
     WRITE,
     FORCE,
-    /** Of names: rename, link, make a folder. */
+    /** Directory operations: rename, link, mkdir. */
     RENAME,
     OPEN,
     UNLINK
@@ -67,7 +67,7 @@ public final class Failure {
     return new Failure(Kind.WRITE, Manner.ONCE, 0, false, position, "");
   }
 
-  /** Nothing fails but to ask a file of this name for its attributes, and to remove it. */
+  /** Only stat and unlink of a file with this name fail. */
   static Failure badInode(String name) {
     return new Failure(Kind.WRITE, Manner.ONCE, 0, false, -1, name);
   }

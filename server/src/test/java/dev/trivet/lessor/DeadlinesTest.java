@@ -18,7 +18,7 @@ final class DeadlinesTest {
     assertThat(deadlines.open()).isTrue();
   }
 
-  /** Who renews reads the clock first, and may then wait for another one. */
+  /** A renewal reads the clock first, and may then wait for another renewal. */
   @Test
   void aRenewalThatIsCountedLateTakesNothingFromANewerOne() {
     deadlines.granted(LEASE, 1, TTL_SECONDS, 0);

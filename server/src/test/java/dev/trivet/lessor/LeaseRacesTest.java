@@ -38,7 +38,7 @@ final class LeaseRacesTest {
   @TempDir Path folder;
 
   @Test
-  void noLeaseEndsBeforeWhatWasPromisedAndAllEndWhenNobodyRenews() {
+  void noLeaseExpiresEarlyAndAllExpireWithoutRenewals() {
     int ends = 0;
     for (long seed = 1; seed <= PROGRAMS; seed++) {
       try (Store store = Store.open(folder.resolve("p" + seed), StoreOptions.DEFAULT)) {
@@ -119,7 +119,7 @@ final class LeaseRacesTest {
       }
     }
 
-    /** The proof is asked for now; only the newest leader gets it. */
+    /** Leadership is confirmed now, which succeeds only for the newest leader. */
     private void ask(long id) {
       if (leaders.getLast().deadlines.isOpen()) {
         confirmed.add(new Confirmed(leaders.getLast(), id, nanos));
@@ -171,7 +171,7 @@ final class LeaseRacesTest {
         Applied applied = apply(next.term, next.command);
         Leader newest = leaders.getLast();
         applied.changes().forEach(change -> hear(newest, next.command, change));
-        // Who proposed it hears of its outcome, unless it was deposed.
+        // The proposer receives the outcome, unless it was deposed.
         if (next.by == newest) {
           newest.deadlines.spare(next.overdue);
         }
@@ -231,7 +231,7 @@ final class LeaseRacesTest {
       }
     }
 
-    /** The last leader stays, and nobody renews. */
+    /** The last leader stays, and renewals stop. */
     private void leaveAlone() {
       fill(leaders.getLast());
       for (int round = 0; round < 100; round++) {

@@ -75,7 +75,7 @@ final class LessorTest {
   }
 
   @Test
-  void aLeaseThatNobodyRenewsEnds() {
+  void aLeaseExpiresWithoutRenewals() {
     turn(1);
     assertThat(isLeaseThere()).isTrue();
 
@@ -96,7 +96,7 @@ final class LessorTest {
 
   /** Its client gave the call up, and makes another one soon. */
   @Test
-  void aLeaseThatNobodyCouldRenewDuringALongEntryHasItsFullTimeAfterwards() {
+  void aLeaseThatCouldNotBeRenewedDuringALongEntryGetsItsFullTimeAfterwards() {
     turn(1);
     log.isBusy = true;
     // The first of these lasts as long as the entry.
@@ -148,7 +148,7 @@ final class LessorTest {
     }
   }
 
-  /** Answers nothing while it is busy with an entry. */
+  /** Does not respond while it applies an entry. */
   private static final class BusyLog extends OneNodeLog {
     private final Deque<Runnable> held = new ArrayDeque<>();
     private boolean isBusy;

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 
 /** The real {@link Lessor} with its renewals and deadlines, on a simulated thread and network. */
 public final class SimulatedLessor {
-  /** A call of the leader, which answers as {@link #renewHere}. */
+  /** An RPC to the leader, which runs {@link #renewHere}. */
   @FunctionalInterface
   public interface Calls {
     CompletableFuture<long[]> renew(Member leader, long[] ids);

@@ -304,7 +304,7 @@ final class MembershipCopiesTest {
     return requireNonNull(cluster);
   }
 
-  /** Other errors are retried, since an election may be under way. Success fails at once. */
+  /** Other errors are retried, since an election may be in progress. Success fails at once. */
   private static void assertRejected(ErrorCode code, String reason, ThrowingCallable change) {
     patiently()
         .until(

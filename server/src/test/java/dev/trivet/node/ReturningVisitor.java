@@ -11,9 +11,9 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
-/** A caller of a port that speaks HTTP/2, who resumes the session of its last call if it may. */
+/** An HTTP/2 client that resumes the TLS session of its last call if possible. */
 final class ReturningVisitor {
-  /** HTTP/2's preface and an empty frame of settings, which are answered. */
+  /** The HTTP/2 preface and an empty SETTINGS frame, to which the server responds. */
   private static final byte[] GREETING =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(ISO_8859_1);
 

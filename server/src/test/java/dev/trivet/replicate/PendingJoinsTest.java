@@ -16,7 +16,7 @@ final class PendingJoinsTest {
   private final PendingJoins pendingJoins = new PendingJoins(now::get);
 
   @Test
-  void whoDoesNotComeAgainWaitsNoLonger() {
+  void aJoinRequestExpiresUnlessItIsRepeated() {
     pendingJoins.introduced(member("a", 1));
     passes(Duration.ofSeconds(20));
     pendingJoins.introduced(member("b", 2));
@@ -35,7 +35,7 @@ final class PendingJoinsTest {
   }
 
   @Test
-  void whoWasAMemberUntilNowDoesNotWait() {
+  void aRecentlyRemovedMemberIsNotPending() {
     pendingJoins.onMembers(List.of(member("a", 1), member("b", 2)));
     pendingJoins.introduced(member("a", 1));
 
@@ -48,7 +48,7 @@ final class PendingJoinsTest {
   }
 
   @Test
-  void aFullDoorRefusesNewNamesAndKnowsTheOldOnes() {
+  void aFullListRejectsNewNamesAndKeepsTheOldOnes() {
     for (int i = 0; i < 64; i++) {
       pendingJoins.introduced(member("n" + i, i + 1));
     }

@@ -24,7 +24,7 @@ record Action(long atMillis, Kind kind, int node, int number, long forMillis) {
     MOVE_WATCH,
     /** The process dies; unsynced bytes are lost; it is started again after the time. */
     CRASH,
-    /** The process stands still; its clocks do not. */
+    /** The process pauses while its clocks keep running. */
     PAUSE,
     /** Nothing goes between a node and the two others. */
     ISOLATE,
@@ -38,7 +38,7 @@ record Action(long atMillis, Kind kind, int node, int number, long forMillis) {
     SLOW_DISK,
     /** The wall clock is set, by up to 20 minutes. */
     SET_CLOCK,
-    /** A node campaigns though it hears its leader. */
+    /** A node starts an election although its leader is reachable. */
     CAMPAIGN,
     /** The store's rows are brought to disk, as RocksDB does when it likes. */
     FLUSH,

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients do at nodes, as the services above the floors would do it for them, and what they
- * make of the answers: each is held against the ledger.
+ * The clients' operations, performed as the API services would. Each response is checked against
+ * the ledger.
  */
 final class Clients {
   private static final int KEYS = 4;

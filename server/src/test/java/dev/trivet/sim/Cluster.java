@@ -4,7 +4,7 @@ import dev.trivet.peer.Member;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The nodes, the network between them, and who keeps account of what they promised. */
+/** The nodes, their network, and the ledger of what they acknowledged. */
 final class Cluster {
   private final List<Node> nodes = new ArrayList<>();
   private final List<Member> members;

@@ -4,7 +4,7 @@ import dev.trivet.store.LogPosition;
 import java.util.SplittableRandom;
 
 /**
- * Terms, votes and who leads: the half of {@link RaftModel} that decides whose entries count.
+ * Terms, votes and leadership: the half of {@link RaftModel} that decides whose entries count.
  *
  * <p>Source: Ongaro, Consensus: Bridging Theory and Practice, section 3.4.
  */
@@ -45,7 +45,7 @@ final class Elections {
   private long heardNanos;
   private long patienceNanos;
 
-  /** Goes on from the term and the vote that were synced. */
+  /** Resumes from the synced term and vote. */
   Elections(World world, Life life, Log log, SplittableRandom chance, LogImage image) {
     this.world = world;
     this.life = life;
@@ -78,7 +78,7 @@ final class Elections {
     return leader;
   }
 
-  /** A leader or a candidate that this node believes in was heard: its patience begins anew. */
+  /** Resets the election timeout, after a message from an accepted leader or candidate. */
   void hear() {
     heardNanos = world.nowNanos();
     patienceNanos = chance.nextLong(MIN_MILLIS, MAX_MILLIS) * World.NANOS_PER_MILLI;
@@ -93,7 +93,7 @@ final class Elections {
     life.after(Math.max(left, SHORTEST_WAIT_NANOS), this::watchForSilence);
   }
 
-  /** Asks for votes, if this node does not lead. */
+  /** Requests votes, unless this node is the leader. */
   void campaign() {
     if (role == Role.LEADER) {
       return;

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps account of what was committed, applied and answered, and says when it does not fit
- * together. What is committed is what the first node applied: all others must agree.
+ * Records what was committed, applied and acknowledged, and reports inconsistencies. The first node
+ * to apply an entry defines it, and all others must agree.
  */
 final class Ledger {
   static final String ONCE = "once/";
@@ -68,7 +68,7 @@ final class Ledger {
         () -> "applied %d, committed %d, last %d".formatted(index, raft.commit(), raft.last()));
   }
 
-  /** Hears what a process applies. */
+  /** Observes the entries that a process applies. */
   AppliedListener listener(Life life) {
     return new AppliedListener() {
       @Override
@@ -152,9 +152,9 @@ final class Ledger {
                 .formatted(id, ((until == null ? 0 : until) - world.nowNanos()) / 1e6));
   }
 
-  // What clients were told.
+  // The responses that clients received.
 
-  /** The newest revision that anybody was told of. */
+  /** The newest revision that any client has seen. */
   long acknowledgedRevision() {
     return acknowledgedRevision;
   }
@@ -163,7 +163,7 @@ final class Ledger {
     return lastRevision;
   }
 
-  /** A client was told that its command is done. */
+  /** A command was acknowledged to its client. */
   void acknowledged(long index) {
     Entry entry = entries.get(index);
     long holders =
@@ -198,12 +198,12 @@ final class Ledger {
     acknowledgedRevision = Math.max(acknowledgedRevision, revision);
   }
 
-  /** A write is answered again: it may have been done before {@code floor}. */
+  /** A retried write was acknowledged; it may have been applied before {@code floor}. */
   void wroteOnce(String key, String value, long revision) {
     wrote(key, value, revision, 0);
   }
 
-  /** A read of a key was answered. */
+  /** A read of a key returned. */
   void read(String key, RangeResponse answer, long floor) {
     long revision = answer.getHeader().getRevision();
     world.require(
@@ -225,7 +225,7 @@ final class Ledger {
         () -> "at revision %d, %s is %s and not %s".formatted(revision, key, expected, got));
   }
 
-  /** Somebody is about to ask that what is older be given up. */
+  /** A client is about to request a compaction. */
   void compactionAsked(long revision) {
     compactionAsked = Math.max(compactionAsked, revision);
   }
@@ -235,15 +235,15 @@ final class Ledger {
     compactedRevision = Math.max(compactedRevision, revision);
   }
 
-  /** The newest compaction that anybody was told is done; 0 before the first. */
+  /** The newest acknowledged compaction; 0 before the first. */
   long compactedRevision() {
     return compactedRevision;
   }
 
   /**
-   * A read of a key at an old revision was answered.
+   * A read of a key at an old revision returned.
    *
-   * @param compacted what was known to be compacted when it began
+   * @param compacted the revision known to be compacted when it began
    */
   void readOld(String key, long revision, RangeResponse answer, long compacted) {
     world.require(
@@ -253,7 +253,7 @@ final class Ledger {
     requireAnswer(key, revision, answer);
   }
 
-  /** A read of an old revision was refused. */
+  /** A read of an old revision was rejected. */
   void refusedAsCompacted(long revision) {
     world.require(
         revision < compactionAsked,
@@ -272,14 +272,14 @@ final class Ledger {
   /**
    * A lease was granted or renewed.
    *
-   * @param sinceNanos when the client asked
+   * @param sinceNanos when the client sent the request
    */
   void promised(long lease, long sinceNanos, long ttlSeconds) {
     long nanos = (long) (ttlSeconds * 1e9 * (1 - 2 * Node.MAX_DRIFT));
     leasesUntil.merge(lease, sinceNanos + nanos, Math::max);
   }
 
-  /** Until when a lease was promised to last; 0 if nobody was promised anything. */
+  /** Until when a lease is guaranteed to last; 0 if nothing was acknowledged. */
   long leaseUntil(long lease) {
     return leasesUntil.getOrDefault(lease, 0L);
   }
@@ -318,7 +318,7 @@ final class Ledger {
     watchedNext.put(watch, got.revision() + 1);
   }
 
-  /** A watch was told that it has missed everything before a revision. */
+  /** A watch was notified that it has missed everything before a revision. */
   void toldOfCompaction(int watch, long compacted) {
     long expected = watchedNext.getOrDefault(watch, 2L);
     world.require(

@@ -33,8 +33,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process of a node, from its start to its death: the real floors on the modelled Raft. All
- * that it does happens in events that are dropped when it is dead and wait while it stands still.
+ * One process of a node, from start to exit: the real layers on the Raft model. It acts only in
+ * events, which are dropped once it is dead and delayed while it is paused.
  */
 final class Life implements SimulatedReplica.Raft, RaftModel.Host {
   private static final long OBSERVE_MILLIS = 2_000;
@@ -204,7 +204,7 @@ final class Life implements SimulatedReplica.Raft, RaftModel.Host {
     }
   }
 
-  // What the replica asks of Raft.
+  // The Raft operations that the replica uses.
 
   @Override
   public long term() {

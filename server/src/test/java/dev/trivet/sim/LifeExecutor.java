@@ -16,7 +16,7 @@ final class LifeExecutor extends AbstractExecutorService implements ScheduledExe
 
   private final Life life;
 
-  /** Runs something on this thread, and tells when it is done: perhaps not at once. */
+  /** Runs a task on this thread and reports its completion, which may come later. */
   interface Runner {
     void run(Runnable task, Runnable whenDone);
   }

@@ -63,7 +63,7 @@ final class ModelLog {
     base = upTo;
   }
 
-  /** Begins anew behind a snapshot, with what is known to follow it. */
+  /** Restarts after a snapshot, with the entries known to follow it. */
   void beginBehind(LogPosition snapshot) {
     if (holds(snapshot)) {
       purge(snapshot);

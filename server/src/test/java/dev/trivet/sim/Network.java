@@ -87,7 +87,7 @@ final class Network {
     }
   }
 
-  /** A call from node to node: fails with the code when no answer came in time. */
+  /** A call between nodes, which fails with the code on a timeout. */
   <T> CompletableFuture<T> call(
       Life from,
       int to,
@@ -124,7 +124,7 @@ final class Network {
     return result;
   }
 
-  /** A client's call: fails with {@code OUTCOME_UNKNOWN} when no answer came in time. */
+  /** A client's call, which fails with {@code OUTCOME_UNKNOWN} on a timeout. */
   <T> CompletableFuture<T> callByClient(
       int to, long timeoutMillis, Function<Life, CompletableFuture<T>> there) {
     CompletableFuture<T> result = new CompletableFuture<>();

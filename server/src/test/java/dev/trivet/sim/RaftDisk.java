@@ -39,7 +39,7 @@ final class RaftDisk {
     return world.nowNanos() < slowUntil ? nanos + chance.nextLong(500_000_000) : nanos;
   }
 
-  /** Brings what there is now, or somewhat later, to disk, and goes on. */
+  /** Syncs the current or a slightly later state, then continues. */
   void sync(Life life, Supplier<LogImage> image, Runnable then) {
     waiting.add(then);
     if (!isSyncing) {

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What Raft promises, as a model: {@link Elections}, a log that is synced before it is answered
- * for, commit on a majority, conflicting suffixes truncated, snapshots sent to who is too far
- * behind. A leader that hears of no majority for a while steps down, as Ratis's does; until then it
- * does not know that it is deposed.
+ * A model of Raft's guarantees: {@link Elections}, a log that is synced before it is acknowledged,
+ * commit on a majority, truncation of conflicting suffixes, and snapshots for followers that lag
+ * too far. As in Ratis, a leader steps down after a while without a majority; until then it does
+ * not know that it is deposed.
  *
  * <p>Invariants: {@code base <= applied <= commit <= synced <= last}.
  *
@@ -27,7 +27,7 @@ final class RaftModel implements Elections.Log {
 
     void truncated(long fromIndex);
 
-    /** Sends the newest snapshot; the peer answers as to an append. */
+    /** Sends the newest snapshot; the peer responds as to an append. */
     void sendSnapshot(int to, long term);
   }
 
@@ -54,7 +54,7 @@ final class RaftModel implements Elections.Log {
   private final long[] answeredNanos = new long[World.NODES];
   private final boolean[] isAsked = new boolean[World.NODES];
 
-  /** Goes on from what was synced. */
+  /** Resumes from the synced state. */
   RaftModel(World world, Life life, Host host, RaftDisk disk, LogPosition appliedByStore) {
     this.world = world;
     this.life = life;

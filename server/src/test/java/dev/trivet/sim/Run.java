@@ -18,11 +18,11 @@ final class Run {
   private static final long LONGEST_SET_MILLIS = 20 * 60_000;
 
   /**
-   * What came of it.
+   * The result of a run.
    *
-   * @param broken null when every promise was kept
-   * @param lines the transcript, if one was asked for
-   * @param events how many there were
+   * @param broken null if every invariant held
+   * @param lines the transcript, if requested
+   * @param events the number of events
    */
   record Result(World.@Nullable Broken broken, List<String> lines, long events) {}
 

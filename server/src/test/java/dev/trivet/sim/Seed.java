@@ -14,7 +14,7 @@ final class Seed {
     return Run.of(seed, PlanMaker.plan(seed), bug, false).broken();
   }
 
-  /** Runs a failing seed again with less and less, and tells what happens in the least. */
+  /** Shrinks the run of a failing seed, and reports the smallest one that fails. */
   static String report(long seed, Bug bug, Promise promise) {
     List<Action> plan = Shrinker.shrink(seed, PlanMaker.plan(seed), bug, promise);
     Run.Result told = Run.of(seed, plan, bug, true);

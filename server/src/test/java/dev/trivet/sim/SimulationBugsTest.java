@@ -13,7 +13,7 @@ final class SimulationBugsTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void aMistakeIsFoundAndTold(Bug bug) {
+  void anInjectedBugIsFoundAndReported(Bug bug) {
     for (long seed = 1; seed <= MAX_SEEDS; seed++) {
       World.Broken broken = Seed.run(seed, bug);
       if (broken != null) {

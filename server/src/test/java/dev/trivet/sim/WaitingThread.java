@@ -8,12 +8,11 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread of a simulated process that waits for results in the middle of its work. It runs while
- * the simulation stands still, and the simulation while it waits, so that there is one thread in
- * effect.
+ * A thread of a simulated process that blocks on results. It alternates with the simulation, so
+ * that only one of them runs at a time.
  */
 final class WaitingThread {
-  /** Why a waiting thread goes on. */
+  /** Why a waiting thread resumes. */
   private enum Turn {
     GO,
     TIMED_OUT,

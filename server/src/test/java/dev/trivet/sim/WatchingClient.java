@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches all keys from the first revision on, at one node after another: where a stream breaks it
- * goes on elsewhere, behind what it saw last.
+ * Watches all keys from the first revision. When a stream breaks, it resumes on another node after
+ * the last revision that it saw.
  */
 final class WatchingClient {
   private static final long LOOK_NANOS = 300 * World.NANOS_PER_MILLI;

@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Time, chance and what was seen. One thread runs one event after another, in the order of their
- * times; two at one time in the order in which they were asked for.
+ * Time, randomness and the transcript. One thread runs the events in the order of their times, and
+ * simultaneous ones in the order in which they were scheduled.
  */
 final class World {
   static final int NODES = 3;

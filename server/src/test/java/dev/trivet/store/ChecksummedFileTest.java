@@ -24,12 +24,12 @@ final class ChecksummedFileTest {
                     at(failing).write("the new content".getBytes(UTF_8));
                     isDone = true;
                   } catch (IOException _) {
-                    // Nobody is told of the new one.
+                    // The new one is never reported.
                   }
 
                   assertThat(read(real))
                       .isIn(isDone ? "the new content" : "old", "the new content");
-                  // What a failure left behind is in nobody's way.
+                  // The leftovers of a failure do not block later work.
                   at(real).write("third".getBytes(UTF_8));
                   assertThat(read(real)).isEqualTo("third");
                 });

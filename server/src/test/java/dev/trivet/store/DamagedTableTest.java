@@ -47,7 +47,7 @@ final class DamagedTableTest {
   }
 
   @Test
-  void whoOpenedTheStoreHearsOfItWhenARowIsRead() {
+  void damageIsReportedToTheOwnerWhenARowIsRead() {
     try (Store store = Store.open(folder, StoreOptions.DEFAULT, told::add);
         ReadView view = store.view()) {
       assertThatThrownBy(() -> view.get(Table.CURRENT, KEY)).isInstanceOf(StoreException.class);
@@ -57,7 +57,7 @@ final class DamagedTableTest {
   }
 
   @Test
-  void whoOpenedTheStoreHearsOfItWhenATableIsWalked() {
+  void damageIsReportedToTheOwnerWhenATableIsScanned() {
     try (Store store = Store.open(folder, StoreOptions.DEFAULT, told::add);
         ReadView view = store.view();
         Cursor cursor = view.scan(Table.CURRENT, new byte[0], null)) {

@@ -47,7 +47,7 @@ final class EntryInPartsTest {
   }
 
   @Test
-  void whoeverLooksMeanwhileSeesAllOfOneEntry() throws InterruptedException {
+  void aConcurrentReaderSeesOnlyCompleteEntries() throws InterruptedException {
     try (Store store = open()) {
       write(store, 1);
       AtomicBoolean isOver = new AtomicBoolean();

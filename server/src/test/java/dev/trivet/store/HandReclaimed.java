@@ -15,7 +15,7 @@ public final class HandReclaimed {
     default void stop() {}
   }
 
-  /** Opens the store in a folder, making it when the folder is empty. */
+  /** Opens the store in a directory, creating it if the directory is empty. */
   public static Store open(Path directory, Reclaim reclaim) {
     StoreLocation home = new StoreLocation.Folder(directory, StoreOptions.DEFAULT, _ -> {});
     return Store.open(directory, StoreOptions.DEFAULT, new Around(home, reclaim));

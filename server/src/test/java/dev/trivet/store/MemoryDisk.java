@@ -31,7 +31,7 @@ public final class MemoryDisk {
   /** Where the next scan of a view meets a bad sector; null: nowhere. */
   private @Nullable Table failing;
 
-  /** The rows of all tables at one moment; nobody changes them. */
+  /** An immutable snapshot of all tables. */
   public static final class Content {
     private final Map<Table, NavigableMap<byte[], byte[]>> tables;
 
@@ -142,7 +142,7 @@ public final class MemoryDisk {
   private final class Tables implements OpenTables {
     private final Content rows;
 
-    /** Tables whose rows somebody else sees too: to be copied before they are changed. */
+    /** Tables whose rows are shared, and must be copied before a write. */
     private final Set<Table> shared = EnumSet.allOf(Table.class);
 
     Tables(Content rows) {

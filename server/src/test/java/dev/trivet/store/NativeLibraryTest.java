@@ -12,7 +12,7 @@ final class NativeLibraryTest {
   @TempDir private Path lib;
 
   @Test
-  void itIsFoundBesideTheJarOnTheClassPath() throws Exception {
+  void itIsFoundNextToTheJarOnTheClassPath() throws Exception {
     Path folder = Files.createDirectory(lib.resolve("native"));
 
     assertThat(NativeLibrary.unpacked(classPath("a.jar", "rocksdbjni-10.0.jar", "z.jar")))

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Space that is given back, and those who cannot wait for it. */
+/** Reclaiming space, and the operations that cannot wait for it. */
 @Timeout(60)
 final class ReclaimTest {
   private static final int ROWS = 1_000;
@@ -149,7 +149,7 @@ final class ReclaimTest {
     return ByteBuffer.allocate(4).putInt(row).array();
   }
 
-  /** Goes on until it is told to stop. */
+  /** Runs until it is stopped. */
   private static final class Endless implements HandReclaimed.Reclaim {
     private final Semaphore begun = new Semaphore(0);
     private final Semaphore stopped = new Semaphore(0);

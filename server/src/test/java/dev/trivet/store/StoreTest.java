@@ -203,7 +203,7 @@ final class StoreTest {
   }
 
   @Test
-  void afterAReplacementThatFailedTheStoreRefusesAndCanBeOpenedAgain() {
+  void afterAFailedReplacementTheStoreRejectsCallsAndCanBeReopened() {
     try (Store store = open("a")) {
       put(store, 1, "k", "v");
       store.flush();
@@ -231,7 +231,7 @@ final class StoreTest {
       target.checkpoint(folder.resolve("old"));
     }
 
-    // Cut off between the two renames.
+    // A crash between the two renames.
     Folders.deleteTree(directory);
     Folders.linkTree(folder.resolve("old"), outgoing);
     Folders.linkTree(folder.resolve("old"), incoming);
@@ -242,7 +242,7 @@ final class StoreTest {
     assertThat(outgoing).doesNotExist();
     assertThat(incoming).doesNotExist();
 
-    // Cut off before the old one was deleted.
+    // A crash before the old one was deleted.
     Files.createDirectories(outgoing);
     try (Store target = open("target")) {
       assertThat(rows(target)).isEqualTo(List.of("mine=x"));
@@ -296,7 +296,7 @@ final class StoreTest {
   }
 
   @Test
-  void theStateHashTellsStatesApartThatDifferInOneByte() {
+  void theStateHashDistinguishesStatesThatDifferInOneByte() {
     try (Store first = open("a");
         Store second = open("b")) {
       put(first, 1, "k", "v");

@@ -20,7 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream with many watchers, read as etcd's client reads it, which knows what it should hear.
+ * One stream with many watchers, read as etcd's client reads it and checked against the expected
+ * events.
  *
  * <p>Source: {@code watchGRPCStream.run} in etcd's {@code client/v3/watch.go}.
  */
@@ -83,7 +84,7 @@ final class EtcdReader {
     stream.received().forEach(this::take);
   }
 
-  /** Nothing is left to be sent: everybody has heard everything. */
+  /** Every watcher has received all its events. */
   void requireAll() {
     stream.tick();
     read();
@@ -126,7 +127,7 @@ final class EtcdReader {
     }
   }
 
-  /** What a watcher was told. */
+  /** What a watcher received. */
   private final class Heard {
     final List<Event> events = new ArrayList<>();
     private final WatchCreateRequest request;

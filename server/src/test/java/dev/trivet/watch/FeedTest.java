@@ -17,7 +17,7 @@ final class FeedTest {
   private final Feed feed = new Feed(EVENTS);
 
   @Test
-  void changesWithMuchInThemAreLeftOutWhileNobodyTakesThem() {
+  void largeChangesAreDroppedWhileTheFeedIsNotPolled() {
     for (int revision = 2; revision < 100; revision++) {
       feed.offer(large(revision));
     }

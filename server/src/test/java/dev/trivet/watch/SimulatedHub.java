@@ -17,7 +17,7 @@ public final class SimulatedHub {
     hub.begin();
   }
 
-  /** For who takes the real one. */
+  /** For tests that use the real one. */
   public WatchHub hub() {
     return hub;
   }

@@ -31,7 +31,7 @@ final class WatchHubTest {
   private final Queue<Throwable> fatal = new ConcurrentLinkedQueue<>();
 
   @AfterEach
-  void theDispatcherCouldGoOn() {
+  void theDispatcherCouldContinue() {
     assertThat(fatal).isEmpty();
   }
 
@@ -88,7 +88,7 @@ final class WatchHubTest {
   }
 
   @Test
-  void aWatcherBehindTheCompactionIsToldItsRevision() {
+  void aWatcherOfCompactedHistoryGetsTheCompactedRevision() {
     History history = new History();
     Random random = new Random(1);
     for (int i = 0; i < 10; i++) {
@@ -108,7 +108,7 @@ final class WatchHubTest {
   }
 
   @Test
-  void aNodeFullOfWatchersRefusesOneMoreUntilOneGoes() {
+  void aNodeFullOfWatchersRejectsOneMoreUntilOneGoes() {
     try (WatchHub hub = new WatchHub(new History())) {
       hub.begin();
       Watch first = new Watcher(hub, 0, event -> true).watch;
@@ -128,7 +128,7 @@ final class WatchHubTest {
 
   /** The apply thread is in the midst of it when the node's first watcher comes. */
   @Test
-  void whoComesWhileAnEntryIsAppliedHearsOfItThoughNoOtherFollows() throws InterruptedException {
+  void aWatcherAddedDuringAnApplyGetsThatEntryEvenIfNoneFollows() throws InterruptedException {
     Random random = new Random(1);
     for (int round = 0; round < 20; round++) {
       History history = new History();
@@ -165,7 +165,7 @@ final class WatchHubTest {
   }
 
   @Test
-  void whoseRevisionsCannotBeReadIsToldSoAndOthersAreServedOn() {
+  void anUnreadableRevisionFailsOnlyTheWatchersThatNeedIt() {
     History history = new History();
     Random random = new Random(1);
     for (int i = 0; i < 10; i++) {
@@ -202,7 +202,7 @@ final class WatchHubTest {
   }
 
   @Test
-  void whoComesLaterMissesNoneOfTheRevisionsThatCameByASnapshot() {
+  void aLaterWatcherMissesNoRevisionThatCameInASnapshot() {
     History history = new History();
     Random random = new Random(1);
     AtomicLong nanos = new AtomicLong();
@@ -251,7 +251,7 @@ final class WatchHubTest {
   }
 
   @Test
-  void whoIsALittleBehindIsServedFromMemory() {
+  void aSlightlyLaggingWatcherIsServedFromMemory() {
     History history = new History();
     Random random = new Random(1);
     try (WatchHub hub = new WatchHub(history)) {

@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Notes what it is told, and knows what it should have been. */
+/** Records the events that it receives, and knows the expected ones. */
 final class Watcher implements WatchSink {
   private final Interest interest;
   private final long start;
@@ -147,7 +147,7 @@ final class Watcher implements WatchSink {
     return event.getKv().getKey().toStringUtf8().equals(key);
   }
 
-  /** Names its key, so that it is not asked about others. */
+  /** Names its key, so that it is not matched against others. */
   private record OneKey(String key) implements Interest {
     @Override
     public boolean isIn(Event event) {

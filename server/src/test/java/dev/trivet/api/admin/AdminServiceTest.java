@@ -32,7 +32,7 @@ final class AdminServiceTest {
   }
 
   @Test
-  void everyNodeTellsOfAllMembers() {
+  void everyNodeReportsAllMembers() {
     ApiNode leader = cluster.leader();
 
     ClusterStatusResponse status =
@@ -56,7 +56,7 @@ final class AdminServiceTest {
   }
 
   @Test
-  void aFollowerHandsAChangeToTheLeaderAndNamesItInTheAnswer() {
+  void aFollowerHandsAChangeToTheLeaderAndNamesItInTheResponse() {
     ApiNode leader = cluster.leader();
 
     assertThatThrownBy(

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The holes that etcd had and mended in 2026, each by its number, and what is near to them. */
+/** The vulnerabilities that etcd fixed in 2026, by advisory number, and related cases. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
 @Tag("slow")
@@ -66,7 +66,7 @@ final class AdvisoriesTest {
   }
 
   @Test
-  void cve202633413NoCallIsOpenToStrangersButThoseThatMustBe() {
+  void cve202633413OnlyTheNecessaryCallsAreOpenWithoutAuthentication() {
     Set<String> open = new TreeSet<>();
     Channel stranger = cluster.nodes.leader().channel;
     for (ServiceDescriptor service : services()) {
@@ -86,7 +86,7 @@ final class AdvisoriesTest {
             "etcdserverpb.Auth/AuthStatus: OK",
             "etcdserverpb.Auth/Authenticate: " + ErrorCode.AUTH_FAILED.text(),
             "etcdserverpb.Cluster/MemberList: OK",
-            // Refused for what they are, before anybody asks who sends them.
+            // These are rejected as invalid before the caller is authenticated.
             "etcdserverpb.KV/DeleteRange: " + ErrorCode.EMPTY_KEY.text(),
             "etcdserverpb.KV/Put: " + ErrorCode.EMPTY_KEY.text(),
             "etcdserverpb.KV/Range: " + ErrorCode.EMPTY_KEY.text(),
@@ -94,7 +94,7 @@ final class AdvisoriesTest {
   }
 
   @Test
-  void aStrangerHearsWhetherANodeServes() {
+  void theHealthCheckNeedsNoAuthentication() {
     assertThat(ask(cluster.nodes.leader().channel, HealthGrpc.getCheckMethod())).isEqualTo("OK");
   }
 
@@ -139,7 +139,7 @@ final class AdvisoriesTest {
                 TxnRequest.newBuilder()
                     .addFailure(RequestOp.newBuilder().setRequestTxn(writes))
                     .build()));
-    // A compare tells what it compares with.
+    // A compare reveals the value that it tests.
     assertDenied(
         () ->
             user.txn(
@@ -216,7 +216,8 @@ final class AdvisoriesTest {
   }
 
   /**
-   * It keeps the keys, which is to write them; and no renewal is in the log, where all is judged.
+   * A renewal retains the keys, so it counts as a write. It bypasses the log, where other writes
+   * are authorized.
    */
   @Test
   void aRenewalNeedsWritingAllKeysOnTheLeaseOnEveryNode() {
@@ -282,7 +283,7 @@ final class AdvisoriesTest {
     return said;
   }
 
-  /** A stream that keeps leases alive, asked one thing after the other. */
+  /** A keep-alive stream with one request at a time. */
   private static final class RenewalStream implements StreamObserver<LeaseKeepAliveResponse> {
     private final BlockingQueue<String> said = new LinkedBlockingQueue<>();
     private final StreamObserver<LeaseKeepAliveRequest> requests;
@@ -291,7 +292,7 @@ final class AdvisoriesTest {
       requests = LeaseGrpc.newStub(channel).leaseKeepAlive(this);
     }
 
-    /** The time to live that is answered, or why not. */
+    /** The time to live in the response, or the error. */
     String renew(long lease) {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
       try {
@@ -320,7 +321,7 @@ final class AdvisoriesTest {
   }
 
   @Test
-  void ghsaXg4h6gfcH4m8WhoMayReadOneKeyCannotWatchAllFromItOn() {
+  void ghsaXg4h6gfcH4m8ReadAccessToOneKeyDoesNotAllowAnOpenEndedWatch() {
     cluster.addUser("watcher");
     cluster.grant("watcher", Permission.Type.READ, "watcher/a", "");
     Channel channel = GuardedCluster.as(cluster.nodes.follower(0), "watcher");
@@ -356,7 +357,7 @@ final class AdvisoriesTest {
         AdminGrpc.getServiceDescriptor());
   }
 
-  /** The answer to the creation of one watcher on a stream of its own. */
+  /** The response to the creation of one watcher on a stream of its own. */
   static WatchResponse firstOfWatch(Channel channel, String key, String end) {
     WatchRequest request =
         WatchRequest.newBuilder()
@@ -389,7 +390,7 @@ final class AdvisoriesTest {
     return answer;
   }
 
-  /** What an empty request is answered: OK, or why not. */
+  /** The result of an empty request: OK, or the error. */
   private static <Q, A> String ask(Channel channel, MethodDescriptor<Q, A> method) {
     Q empty = method.parseRequest(new ByteArrayInputStream(new byte[0]));
     try {

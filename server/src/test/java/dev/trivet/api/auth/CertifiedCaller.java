@@ -15,9 +15,9 @@ public final class CertifiedCaller {
   private CertifiedCaller() {}
 
   /**
-   * Somebody whose certificate was verified.
+   * A client with a verified certificate.
    *
-   * @param user nobody when empty
+   * @param user empty for no user
    */
   public static Caller of(Supplier<AccessRules> rules, Store store, String user) {
     AuthInterceptor authInterceptor =

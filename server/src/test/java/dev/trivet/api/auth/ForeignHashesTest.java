@@ -67,7 +67,7 @@ final class ForeignHashesTest {
   }
 
   @Test
-  void whatIsNoHashOrTooSlowIsRefused() {
+  void aMalformedOrTooExpensiveHashIsRejected() {
     for (String[] each :
         new String[][] {
           {"%", "hashedPassword is not valid base64"},

@@ -147,7 +147,7 @@ final class JwtTest {
     assertThat(token.isValidAt(2_000_000_000_000L)).isFalse();
   }
 
-  /** As anybody with the key could make it. */
+  /** Builds a token as any holder of the key could. */
   private static String signed(String header, String claims, JwtKey key) {
     String content = part(header) + "." + part(claims);
     return content

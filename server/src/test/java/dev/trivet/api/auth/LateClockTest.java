@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tokens at a node whose clock is an hour behind that of the leader, who stamps the entries. */
+/** Tokens at a node whose clock is an hour behind the leader's, which timestamps the entries. */
 final class LateClockTest {
   private static final Duration LATE = Duration.ofHours(1);
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Authentication was turned on while a node was away: it hears of that by its next barrier. */
+/** Authentication was enabled while a node was down. It learns that at its next read barrier. */
 final class LateRulesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
@@ -59,7 +59,7 @@ final class LateRulesTest {
   private StateMachine state;
   private Authentication authentication;
 
-  /** What the node has not heard of before its first barrier. */
+  /** The changes that the node lacks until its first barrier. */
   private List<Command> missed = OnlyRoot.COMMANDS;
 
   /** Why there is no barrier; null: there is. */
@@ -68,7 +68,7 @@ final class LateRulesTest {
   private int barriers;
   private int questionsWhoLeads;
 
-  /** What the service is asked for; null: nothing. */
+  /** The request to the service; null for none. */
   private @Nullable Context served;
 
   @BeforeEach
@@ -92,7 +92,7 @@ final class LateRulesTest {
   }
 
   @Test
-  void whatOnlyRootMayAskIsNotAnsweredToAStranger() {
+  void aRootOnlyCallIsRejectedWithoutAuthentication() {
     Status status = call(MaintenanceGrpc.getSnapshotMethod());
 
     assertThat(served).isNull();
@@ -100,7 +100,7 @@ final class LateRulesTest {
   }
 
   @Test
-  void whatAnyUserMayAskFailsAtTheServicesOwnBarrier() throws Exception {
+  void aCallForAnyUserFailsAtTheServicesOwnBarrier() throws Exception {
     Status status = call(BlobsGrpc.getHeadBlobMethod());
 
     assertThat(status).isNull();
@@ -111,7 +111,7 @@ final class LateRulesTest {
   }
 
   @Test
-  void aStrangerIsGivenNoWatch() throws Exception {
+  void anUnauthenticatedClientGetsNoWatch() throws Exception {
     Caller stranger = callerOfAWatch();
 
     assertIsRefused(() -> stranger.requireRead(KEY, KEY), ErrorCode.USER_EMPTY);
@@ -138,7 +138,7 @@ final class LateRulesTest {
   }
 
   @Test
-  void aCallThatIsJudgedLaterDoesNotAskWhoLeads() {
+  void aCallThatIsAuthorizedLaterDoesNotLookUpTheLeader() {
     var _ = call(KVGrpc.getRangeMethod());
 
     assertThat(questionsWhoLeads).isZero();
@@ -157,7 +157,7 @@ final class LateRulesTest {
   }
 
   @Test
-  void whoeverShowsATokenIsJudgedByItThoughTheCallBeganBefore() throws Exception {
+  void aTokenIsCheckedEvenIfTheCallBeganEarlier() throws Exception {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "unknown.1");
     Status status = call(KVGrpc.getRangeMethod(), headers);
@@ -204,7 +204,7 @@ final class LateRulesTest {
     assertThat(written).isNotCompletedExceptionally();
   }
 
-  /** That may be the network's, and whoever has a view open may need it to finish. */
+  /** That may be an event loop, which the holder of an open view may need in order to finish. */
   @ParameterizedTest
   @ValueSource(strings = {"", OnlyRoot.TOKEN})
   void aWriteHoldsNoThreadWhileASnapshotTakesThePlaceOfAllRows(String token) {
@@ -299,7 +299,7 @@ final class LateRulesTest {
     }
   }
 
-  /** The log of a node that applies what it missed when it is asked for a barrier. */
+  /** The log of a node that applies the missed entries at a read barrier. */
   private final class Behind implements CommandLog {
     @Override
     public CompletableFuture<Long> readBarrier() {

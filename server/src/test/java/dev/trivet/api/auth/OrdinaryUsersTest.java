@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What users who are not root may do beside reading and writing keys. */
+/** What users other than root may do in addition to reading and writing keys. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
 @Tag("slow")
@@ -75,7 +75,7 @@ final class OrdinaryUsersTest {
   }
 
   @Test
-  void aLockThatIsRefusedLeavesNoLeaseBehind() {
+  void aLockThatIsRejectedLeavesNoLeaseBehind() {
     LockRequest request = LockRequest.newBuilder().setName(bytes("locks/b")).build();
     Channel user = userOf("leaseless", "others/");
     int before = leases();
@@ -92,7 +92,7 @@ final class OrdinaryUsersTest {
   }
 
   @Test
-  void whoWaitsForALockAndGivesUpLeavesNoKeyThoughItsTokenHasEnded() {
+  void aCancelledLockWaiterLeavesNoKeyEvenIfItsTokenHasExpired() {
     LockRequest request = LockRequest.newBuilder().setName(bytes("locks/c")).build();
     var _ = LockGrpc.newBlockingStub(cluster.root).lock(request);
     Channel user = userOf("impatient", "locks/");

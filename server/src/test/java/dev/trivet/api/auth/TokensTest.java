@@ -68,7 +68,7 @@ final class TokensTest {
   }
 
   @Test
-  void aTokenGoesOnWhenOthersAreGivenRoles() {
+  void aTokenStaysValidWhenOthersAreGivenRoles() {
     cluster.addUser("steady");
     cluster.grant("steady", Permission.Type.READ, "steady", "");
     KVGrpc.KVBlockingStub keys =
@@ -120,7 +120,7 @@ final class TokensTest {
   }
 
   @Test
-  void nobodyLearnsWhichUsersThereAre() {
+  void userNamesAreNotRevealed() {
     cluster.addUser("known");
     var _ =
         AuthGrpc.newBlockingStub(cluster.root)
@@ -152,7 +152,7 @@ final class TokensTest {
   }
 
   @Test
-  void whoLogsInAtTheGatewayWritesWithTheTokenThatItGives() throws Exception {
+  void aTokenFromAGatewayLoginAuthorizesWrites() throws Exception {
     cluster.addUser("patroni");
     cluster.grant("patroni", Permission.Type.READWRITE, "http", "");
     ApiNode node = cluster.nodes.follower(0);
@@ -172,7 +172,7 @@ final class TokensTest {
 
   @Test
   @ExtendWith(ApiCluster.Shared.class)
-  void theStatusTellsWhetherAuthenticationIsOn(ApiCluster open) {
+  void theStatusReportsWhetherAuthenticationIsOn(ApiCluster open) {
     assertThat(isEnabled(open)).isFalse();
     assertThat(isEnabled(cluster.nodes)).isTrue();
   }

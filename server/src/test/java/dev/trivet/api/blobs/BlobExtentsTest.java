@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What blobs ask of extents in the course of long transfers. */
+/** How blobs use extents during long transfers. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
 @Tag("slow")
@@ -48,7 +48,7 @@ final class BlobExtentsTest {
   }
 
   @Test
-  void aBlobThatIsTooOldIsRefusedBeforeItsNextExtent() {
+  void aBlobThatIsTooOldIsRejectedBeforeItsNextExtent() {
     try (BlobUpload upload = upload(node.replica, new FakeExtents(1))) {
       upload.accept(header("late"));
       fillExtent(upload);

@@ -105,7 +105,7 @@ final class BlobsServiceTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1000, 200_000})
-  void contentWithAnotherDigestIsRefusedAndNotStored(int size) {
+  void contentWithAnotherDigestIsRejectedAndNotStored(int size) {
     ByteString content = bytes(size);
     PutBlobHeader header = header("d").setSha256(sha256(bytes(size + 1))).build();
 
@@ -139,7 +139,7 @@ final class BlobsServiceTest {
   }
 
   @Test
-  void aListingIsInOrderAndGoesOnWhereItEnded() throws Exception {
+  void aListingIsOrderedAndResumesWhereItEnded() throws Exception {
     for (String key : List.of("x/2", "x/1", "y", "x/3")) {
       var _ = put(header(key).build(), bytes(3), 3);
     }
@@ -156,7 +156,7 @@ final class BlobsServiceTest {
   }
 
   @Test
-  void aLargePutIntoNoBucketIsRefusedBeforeItsEnd() {
+  void aLargePutIntoNoBucketIsRejectedBeforeItsEnd() {
     PutBlobHeader header = PutBlobHeader.newBuilder().setBucket("no-such").setKey("k").build();
     Upload upload = new Upload(writer);
     upload.send(PutBlobRequest.newBuilder().setHeader(header).build());
@@ -168,7 +168,7 @@ final class BlobsServiceTest {
 
   @ParameterizedTest
   @MethodSource("malformedHeaders")
-  void aLargePutWithANameOrMetadataThatNoBlobMayHaveIsRefusedBeforeItsEnd(PutBlobHeader header) {
+  void aLargePutWithANameOrMetadataThatNoBlobMayHaveIsRejectedBeforeItsEnd(PutBlobHeader header) {
     Upload upload = new Upload(writer);
     upload.send(PutBlobRequest.newBuilder().setHeader(header).build());
     upload.send(PutBlobRequest.newBuilder().setData(bytes(INLINE_BYTES + 1)).build());
@@ -186,7 +186,7 @@ final class BlobsServiceTest {
   }
 
   @Test
-  void dataWithoutAHeaderIsRefused() {
+  void dataWithoutAHeaderIsRejected() {
     Upload upload = new Upload(writer);
     upload.send(PutBlobRequest.newBuilder().setData(bytes(1)).build());
 
@@ -195,7 +195,7 @@ final class BlobsServiceTest {
   }
 
   @Test
-  void aRefusalNamesTheLeader() {
+  void aRejectionNamesTheLeader() {
     assertThatThrownBy(() -> head("nothing"))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,

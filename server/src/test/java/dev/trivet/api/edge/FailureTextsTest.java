@@ -36,7 +36,7 @@ final class FailureTextsTest {
   private final OpenPort port;
   private final ManagedChannel channel;
 
-  /** Says who leads as the test says. */
+  /** Reports the leader that the test sets. */
   private final class ToldLog extends QuietLog {
     @Override
     public Leadership leadership() {
@@ -70,7 +70,7 @@ final class FailureTextsTest {
   }
 
   @Test
-  void aCallThatTimedOutAtALeaderThatHearsNobodySaysSo() {
+  void aTimeoutAtAnIsolatedLeaderNamesTheCause() {
     assertThat(text(OF_SELF, OF_SELF, ErrorCode.OUTCOME_UNKNOWN))
         .isEqualTo("etcdserver: request timed out, possibly due to connection lost");
   }

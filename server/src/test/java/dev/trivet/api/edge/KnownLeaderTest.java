@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 final class KnownLeaderTest {
-  /** A log that tells of a lower term than before, as one whose node starts anew. */
+  /** A log that reports a lower term than before, as after a restart. */
   private static final class Falling extends QuietLog {
     volatile long term = 7;
 
@@ -22,7 +22,7 @@ final class KnownLeaderTest {
   }
 
   @Test
-  void theTermThatIsToldNeverGoesBack() {
+  void theReportedTermNeverDecreases() {
     Falling log = new Falling();
     KnownLeader leader = new KnownLeader(log);
     assertThat(leader.term()).isEqualTo(7);

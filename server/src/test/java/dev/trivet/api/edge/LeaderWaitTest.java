@@ -20,7 +20,7 @@ final class LeaderWaitTest {
     assertThat(waiting(1 << 20)).isBetween(50L, 64L);
   }
 
-  /** How many of many writes are answered by the next leader. */
+  /** How many of many writes the next leader acknowledges. */
   private static long waiting(int bytes) {
     LeaderWait leaderWait = new LeaderWait();
     CompletableFuture<String> next = new CompletableFuture<>();

@@ -47,9 +47,9 @@ final class RequestIdsTest {
     channel = cluster.follower(0).channel;
   }
 
-  /** Without its number each of them would be refused the second time, but the put. */
+  /** Without its request id, each of these except the put would be rejected the second time. */
   @Test
-  void aWriteThatComesAgainIsAnsweredAsTheFirstTime() {
+  void aRetriedWriteGetsItsOriginalResponse() {
     sendTwice(
         VolumesGrpc.getCreateVolumeMethod(),
         CreateVolumeRequest.newBuilder().setName(NAME).build());
@@ -76,7 +76,7 @@ final class RequestIdsTest {
   }
 
   @Test
-  void aNumberIsRefusedWhereTheCallWouldBeAppliedTwice() {
+  void aRequestIdIsRejectedWhereTheCallWouldBeAppliedTwice() {
     sequence++;
     AuthUserAddRequest add =
         AuthUserAddRequest.newBuilder().setName(NAME).setPassword("secret").build();

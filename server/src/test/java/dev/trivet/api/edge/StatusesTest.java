@@ -136,7 +136,7 @@ final class StatusesTest {
   }
 
   @Test
-  void whatHasNoRowIsInternalAndTellsNothingOfItself() {
+  void anUnclassifiedExceptionIsInternalAndRevealsNoDetails() {
     StatusRuntimeException status = Statuses.of(new IllegalStateException("secret"));
 
     assertThat(status.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
@@ -145,7 +145,7 @@ final class StatusesTest {
   }
 
   @Test
-  void aRefusalThatNamesNoRowIsInternal() {
+  void aRejectionWithAnUnknownCodeIsInternal() {
     StatusRuntimeException status =
         Statuses.ofRefusal(Refusal.newBuilder().setCode("NO_SUCH_ROW").setMessage("x").build());
 

@@ -17,7 +17,7 @@ final class TimeLimitTest {
   private final TimeLimit limit = TimeLimit.start(LIMIT);
 
   @Test
-  void ofWhatIsNotDoneInTimeNobodyKnowsWhatCameOfIt() {
+  void aTimeoutLeavesTheOutcomeUnknown() {
     long begin = System.nanoTime();
     CompletableFuture<Long> never = limit.limit(new CompletableFuture<>());
     CompletableFuture<Long> done = limit.limit(new CompletableFuture<>());

@@ -28,11 +28,11 @@ import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Map;
 
-/** What a server answers to a request of etcd's API, in a form that two servers agree on. */
+/** A server's response to an etcd request, normalized so that two servers can be compared. */
 final class Answers {
   private Answers() {}
 
-  /** The answer as text, or the code and text of the refusal. Who answered is left out. */
+  /** The response as text, or the error's code and text. The responding member is omitted. */
   static String to(Message request, Channel channel) {
     try {
       return TextFormat.printer().printToString(masked(call(request, channel)));
@@ -78,7 +78,7 @@ final class Answers {
         .build();
   }
 
-  /** Leaves out of every header who answered and in which term. */
+  /** Removes the responding member and the term from every header. */
   static Message masked(Message message) {
     if (message instanceof ResponseHeader header) {
       return header.toBuilder().clearClusterId().clearMemberId().clearRaftTerm().build();

@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** For whom a long walk over rows goes on. */
+/** When a long scan continues, depending on its caller. */
 final class AwaitedRowsTest {
   private static final int ROWS = 5_000;
 

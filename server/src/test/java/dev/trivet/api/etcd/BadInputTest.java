@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What must not be sent is answered clearly, and whoever else calls is served on. */
+/** Invalid requests get a clear error, and other clients are still served. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
 @Tag("slow")
@@ -70,13 +70,13 @@ final class BadInputTest {
   }
 
   @Test
-  void bytesThatAreNoMessageAreRefused() {
+  void aMalformedMessageIsRejected() {
     assertThatThrownBy(() -> raw(new byte[] {0x0a, 0x7f, 1, 2, 3}))
         .hasMessageStartingWith("INTERNAL: the request is not a valid message for this method: ");
   }
 
   @Test
-  void aMessageFarAboveTheLimitIsRefused() {
+  void aMessageFarAboveTheLimitIsRejected() {
     PutRequest huge =
         PutRequest.newBuilder()
             .setKey(text("bad/huge"))
@@ -88,7 +88,7 @@ final class BadInputTest {
   }
 
   @Test
-  void transactionsNestedDeeplyAreRefused() {
+  void transactionsNestedDeeplyAreRejected() {
     TxnRequest.Builder nested =
         TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put("bad/deep")));
     for (int i = 0; i < 1_000; i++) {
@@ -145,7 +145,7 @@ final class BadInputTest {
     }
   }
 
-  /** A put with fields that nobody knows. */
+  /** A put with unknown fields. */
   private void refusedOrDone(ByteString unknown) {
     byte[] request = put("bad/groups").toByteString().concat(unknown).toByteArray();
     refusedOrDone(request, cluster.leader().channel);
@@ -180,7 +180,7 @@ final class BadInputTest {
   }
 
   @Test
-  void unknownNamesOfEnumsAreRefused() {
+  void unknownNamesOfEnumsAreRejected() {
     assertThatThrownBy(
             () ->
                 keys.range(
@@ -230,7 +230,7 @@ final class BadInputTest {
   }
 
   @Test
-  void aLeaseOfTooLongATimeIsRefused() {
+  void aLeaseOfTooLongATimeIsRejected() {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
     LeaseGrantRequest longest = LeaseGrantRequest.newBuilder().setTTL(9_000_000_000L).build();
     LeaseGrantRequest longer = LeaseGrantRequest.newBuilder().setTTL(9_000_000_001L).build();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Watchers hear of progress while others write without pause. */
+/** Watchers get progress notifications during continuous writes. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
 final class BusyProgressTest {
@@ -66,7 +66,7 @@ final class BusyProgressTest {
   }
 
   @Test
-  void anIdleWatcherIsToldThoughTheStoreNeverStandsStill() {
+  void anIdleWatcherGetsProgressDuringContinuousWrites() {
     create("quiet", true);
 
     List<WatchResponse> heard =
@@ -76,7 +76,7 @@ final class BusyProgressTest {
   }
 
   @Test
-  void whoAsksIsAnsweredThoughEventsNeverCease() {
+  void aProgressRequestGetsAResponseDuringContinuousEvents() {
     create("busy/0", false);
     create("busy/1", false);
     inbox.awaitThat(all -> all.stream().anyMatch(message -> message.getEventsCount() > 0));
@@ -88,7 +88,7 @@ final class BusyProgressTest {
       inbox.awaitThat(all -> progress(all).size() >= count);
     }
 
-    // All up to the revision that is told was sent before.
+    // All events up to the reported revision were sent before.
     long sent = 0;
     for (WatchResponse message : inbox.messages()) {
       if (message.getEventsCount() > 0) {

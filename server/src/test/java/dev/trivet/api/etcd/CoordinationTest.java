@@ -118,7 +118,8 @@ final class CoordinationTest {
     ListenableFuture<LockResponse> fourth = lock(follower, "lock/line", grant(100));
     awaitKeys("lock/line/", 4);
 
-    // One leaves the middle of the line: who waits for it must not take its place for the lock.
+    // A waiter leaves the middle of the queue. Its successor must not conclude that it holds the
+    // lock.
     revoke(thirdLease);
     assertThatThrownBy(() -> third.get(WAIT_SECONDS, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
@@ -155,7 +156,7 @@ final class CoordinationTest {
         .isPositive();
   }
 
-  /** A client gives a call up that was slow, and asks again. */
+  /** A client cancels a slow call and retries. */
   @Test
   void aCallThatWasGivenUpDoesNotTakeThePlaceOfTheNextOneOfItsLease() throws Exception {
     LockResponse held = lock(leader, "lock/retry", grant(100)).get(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -179,7 +180,7 @@ final class CoordinationTest {
     assertThat(keysUnder("lock/retry/")).hasSize(1);
   }
 
-  /** A client asks a second node, and gives that up. */
+  /** A client calls a second node, and cancels that call. */
   @Test
   void aCallThatWasGivenUpDoesNotTakeThePlaceOfAnEarlierOneAtAnotherNode() throws Exception {
     LockResponse held = lock(leader, "lock/two", grant(100)).get(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -217,7 +218,7 @@ final class CoordinationTest {
           .isInstanceOf(ExecutionException.class);
     }
 
-    // Calls under way may put the key once more; then it goes.
+    // Calls in flight may put the key once more; then it is deleted.
     awaitKeys("lock/many/", 1);
     assertThat(keysUnder("lock/many/").getFirst().getKey()).isEqualTo(held.getKey());
   }
@@ -267,7 +268,7 @@ final class CoordinationTest {
     assertThat(seen.awaitCount(3))
         .extracting(response -> response.getKv().getValue().toStringUtf8())
         .containsExactly("one", "uno", "two");
-    // Who does not lead any more can say nothing, but may resign.
+    // A former leader cannot proclaim, but may resign.
     assertFails(() -> election.proclaim(proclaim(won.getLeader(), "late")), "election: not leader");
     var _ = election.resign(ResignRequest.newBuilder().setLeader(won.getLeader()).build());
     assertThat(election.leader(name).getKv().getKey()).isEqualTo(nextLeader.getKey());
@@ -324,7 +325,7 @@ final class CoordinationTest {
   }
 
   @Test
-  void aCandidateWhoGoesAwayNeverLeads() throws Exception {
+  void aCandidateThatDisconnectsNeverLeads() throws Exception {
     CampaignResponse won = campaign(leader, "elect/c", grant(100), "a").get(30, TimeUnit.SECONDS);
     ListenableFuture<CampaignResponse> gone = campaign(follower, "elect/c", grant(100), "b");
     awaitKeys("elect/c/", 2);

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Random requests with every option there is, and some that must be refused, over few keys and
- * leases so that they meet often.
+ * Random requests with every option, some of them invalid, over few keys and leases so that they
+ * often collide.
  */
 final class EtcdProgram {
   private static final List<String> KEYS = List.of("a", "a\0", "a\0b", "ab", "b", "ba", "c", "d");
@@ -168,7 +168,7 @@ final class EtcdProgram {
     return flip() ? 0 : revision();
   }
 
-  /** Somewhere near the newest one, as far as one can tell from here; some are future ones. */
+  /** A revision near the estimated newest one; some are in the future. */
   private long revision() {
     return Math.max(0, first + made / 2 - 8 + random.nextInt(12));
   }

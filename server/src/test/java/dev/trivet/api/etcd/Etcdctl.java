@@ -23,7 +23,7 @@ public final class Etcdctl {
   /** The start of a command line, to which the caller adds its arguments. */
   public static List<String> command(String endpoints) {
     String program = ForeignProgram.ETCDCTL.require().toString();
-    // The defaults are 2 s and 5 s. A login on a cold JVM beside another test can take longer.
+    // The defaults are 2 s and 5 s. A login on a cold JVM can take longer while another test runs.
     return new ArrayList<>(
         List.of(program, "--endpoints", endpoints, "--dial-timeout=20s", "--command-timeout=20s"));
   }
@@ -73,7 +73,7 @@ public final class Etcdctl {
     return result.output;
   }
 
-  /** A command that goes on by itself, as watch does. */
+  /** A long-running command, such as watch. */
   Process begin(String... arguments) throws IOException {
     return builder(arguments).redirectErrorStream(true).start();
   }

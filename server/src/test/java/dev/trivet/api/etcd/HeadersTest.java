@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Whoever answers says who it is and in which term: clients leave a node whose term lies behind
- * that of another.
+ * Every response names its member and term, because clients leave a node whose term is lower than
+ * another's.
  */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
@@ -62,7 +62,7 @@ final class HeadersTest {
   }
 
   @Test
-  void answersAboutLeasesUsersAndMaintenanceTellClusterMemberAndTerm() {
+  void responsesAboutLeasesUsersAndMaintenanceReportClusterMemberAndTerm() {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(node.channel);
     AuthGrpc.AuthBlockingStub users = AuthGrpc.newBlockingStub(node.channel);
     MaintenanceGrpc.MaintenanceBlockingStub maintenance =
@@ -82,11 +82,11 @@ final class HeadersTest {
   }
 
   @Test
-  void answersAboutLocksAndElectionsTellClusterMemberAndTerm() {
+  void responsesAboutLocksAndElectionsReportClusterMemberAndTerm() {
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(node.channel);
     ElectionGrpc.ElectionBlockingStub elections = ElectionGrpc.newBlockingStub(node.channel);
     LockResponse lock = locks.lock(LockRequest.newBuilder().setName(NAME).build());
-    // Who holds the lock would lead an election of the same name.
+    // The lock's holder would be the leader of an election with the same name.
     ByteString office = ByteString.copyFromUtf8("headers-election");
     CampaignResponse won = elections.campaign(CampaignRequest.newBuilder().setName(office).build());
 
@@ -101,7 +101,7 @@ final class HeadersTest {
   }
 
   @Test
-  void messagesOfAWatchTellClusterMemberAndTerm() {
+  void messagesOfAWatchReportClusterMemberAndTerm() {
     KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(node.channel);
     long revision =
         keys.put(PutRequest.newBuilder().setKey(NAME).build()).getHeader().getRevision();

@@ -75,7 +75,7 @@ final class KeyServiceTest {
   }
 
   @Test
-  void aHeaderTellsClusterMemberTermAndRevision() {
+  void aHeaderReportsClusterMemberTermAndRevision() {
     ApiNode node = cluster.follower(0);
 
     PutResponse first = follower.put(put("keys/header").build());
@@ -136,7 +136,7 @@ final class KeyServiceTest {
   }
 
   @Test
-  void aRefusalHasEtcdsTextAndWritesNothing() {
+  void aRejectionHasEtcdsTextAndWritesNothing() {
     TxnRequest.Builder twice = TxnRequest.newBuilder();
     twice.addSuccess(putOp("keys/twice", 0)).addSuccess(putOp("keys/twice", 0));
     TxnRequest.Builder meets = TxnRequest.newBuilder();
@@ -154,7 +154,7 @@ final class KeyServiceTest {
   }
 
   @Test
-  void anAnswerAboveTheLimitIsRefused() {
+  void aResponseAboveTheLimitIsRejected() {
     var _ = leader.put(put("keys/answer").setValue(bytes(1000)).build());
 
     try (ReadView view = cluster.leader().store.view()) {

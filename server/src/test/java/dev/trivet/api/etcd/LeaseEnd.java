@@ -19,7 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** What a watch hears when a lease with many keys ends. */
+/** The events that a watch receives when a lease with many keys expires. */
 final class LeaseEnd {
   static final int KEYS = 200;
   private static final int KEYS_AT_ONCE = 100;

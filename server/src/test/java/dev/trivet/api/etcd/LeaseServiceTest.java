@@ -45,7 +45,7 @@ final class LeaseServiceTest {
   }
 
   @Test
-  void everyRenewalOnAStreamIsAnsweredBeforeItEnds() {
+  void everyRenewalOnAStreamGetsAResponseBeforeItEnds() {
     LeaseGrantResponse lease =
         LeaseGrpc.newBlockingStub(cluster.leader().channel)
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(77).build());
@@ -74,7 +74,7 @@ final class LeaseServiceTest {
   }
 
   @Test
-  void renewalsOfOneStreamAreAnsweredInTheOrderOfTheRequests() {
+  void renewalResponsesKeepTheOrderOfTheRequests() {
     Inbox<LeaseKeepAliveResponse> answers = new Inbox<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(cluster.follower(0).channel).leaseKeepAlive(answers);
@@ -88,7 +88,7 @@ final class LeaseServiceTest {
   }
 
   @Test
-  void noRenewalThatCameThroughTellsOfARevisionInWhichTheLeaseWasGone() {
+  void noSuccessfulRenewalReportsARevisionWithoutTheLease() {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(cluster.leader().channel);
     Inbox<LeaseKeepAliveResponse> answers = new Inbox<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
@@ -150,7 +150,7 @@ final class LeaseServiceTest {
 
   /** The new leader does not count the time of leases yet, and the old one no more. */
   @Test
-  void theTimeLeftIsToldByAllNodesWhileTheLeadershipMoves() {
+  void theTimeLeftIsReportedByAllNodesWhileTheLeadershipMoves() {
     ApiNode leader = cluster.leader();
     ApiNode heir = cluster.follower(0);
     long id =

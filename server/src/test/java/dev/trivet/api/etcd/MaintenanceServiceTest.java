@@ -95,7 +95,7 @@ final class MaintenanceServiceTest {
   }
 
   @Test
-  void aPhysicalCompactionIsAnsweredOnceHistoryIsGoneFromTheNodeThatAnswers() {
+  void aPhysicalCompactionReturnsOnceTheRespondingNodeHasRemovedTheHistory() {
     ApiNode node = cluster.follower(0);
     KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(node.channel);
     TxnRequest.Builder puts = TxnRequest.newBuilder();
@@ -197,7 +197,7 @@ final class MaintenanceServiceTest {
   }
 
   @Test
-  void answersAboutMembersAndFilesHaveNoRevision() {
+  void responsesAboutMembersAndFilesHaveNoRevision() {
     var _ = put("header/revision");
 
     assertThat(
@@ -217,7 +217,7 @@ final class MaintenanceServiceTest {
   }
 
   @Test
-  void aStatusTellsWhatANewerClientAsksFor() {
+  void aStatusHasTheFieldsThatNewerClientsNeed() {
     StatusResponse status = leader.status(StatusRequest.getDefaultInstance());
 
     assertThat(status.getLeader()).isEqualTo(cluster.leader().self.id());
@@ -232,9 +232,9 @@ final class MaintenanceServiceTest {
     assertThat(status.getIsLearner()).isFalse();
   }
 
-  /** Kubernetes asks older ones for no progress of its watches. */
+  /** Kubernetes does not request watch progress from older versions. */
   @Test
-  void theVersionIsOneThatKubernetesAsksForProgress() {
+  void theVersionLetsKubernetesRequestWatchProgress() {
     Version version = Version.parse(leader.status(StatusRequest.getDefaultInstance()).getVersion());
 
     assertThat(version).isGreaterThanOrEqualTo(Version.parse("3.5.13"));

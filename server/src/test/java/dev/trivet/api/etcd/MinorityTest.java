@@ -87,7 +87,7 @@ final class MinorityTest {
       var _ = keys.range(RangeRequest.newBuilder().setKey(KEY).build());
       var _ = keys.put(PutRequest.newBuilder().setKey(KEY).build());
       alone.put("election/1", "still");
-      // Who wants a node with a leader stays over a change of it.
+      // A client that requires a leader stays connected across a leader change.
       watch.awaitCount(2);
       election.awaitCount(2);
       cluster.stop(cluster.nodes.stream().filter(node -> node != alone).findFirst().orElseThrow());

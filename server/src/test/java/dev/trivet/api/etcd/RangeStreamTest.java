@@ -51,7 +51,7 @@ final class RangeStreamTest {
   }
 
   @Test
-  void mergedTheChunksOfAStreamAreTheAnswerOfTheRange() {
+  void theMergedChunksOfAStreamEqualTheRangeResponse() {
     List<RangeResponse> chunks = stream(ALL);
 
     assertThat(chunks).hasSizeGreaterThan(2);
@@ -80,7 +80,7 @@ final class RangeStreamTest {
   }
 
   @Test
-  void whatCannotBeToldBeforeAllIsReadIsNotStreamed() {
+  void aRangeThatNeedsAllKeysFirstIsNotStreamed() {
     for (RangeRequest request :
         List.of(
             ALL.toBuilder().setSortOrder(SortOrder.DESCEND).build(),

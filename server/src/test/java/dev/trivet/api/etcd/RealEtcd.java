@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A real etcd of one member on free loopback ports: what it answers is what we answer. */
+/** A real single-member etcd on free loopback ports, as the reference for Trivet's responses. */
 final class RealEtcd implements AutoCloseable {
   final ManagedChannel channel;
   private final Process process;

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How reads share the memory for their answers. */
+/** How reads share the memory for their responses. */
 @Timeout(60)
 final class ResponseMemoryBudgetTest {
   private static final long ALL_BYTES = 8 * ResponseMemoryBudget.SMALL_BYTES;
@@ -28,7 +28,7 @@ final class ResponseMemoryBudgetTest {
   private final AtomicLong mostInUse = new AtomicLong();
 
   @Test
-  void largeAnswersTogetherNeverHaveMoreThanTheWholeRoomAndAllAreGiven() throws Exception {
+  void largeResponsesStayWithinTheBudgetAndAreAllSent() throws Exception {
     List<Inbox<String>> answers =
         IntStream.range(0, READERS).mapToObj(_ -> new Inbox<String>()).toList();
     List<Thread> readers =
@@ -44,7 +44,7 @@ final class ResponseMemoryBudgetTest {
   }
 
   @Test
-  void anAnswerLargerThanTheWholeRoomIsRefusedAndItsRoomGivenBack() {
+  void aResponseLargerThanTheBudgetIsRejectedAndItsMemoryReleased() {
     for (int i = 0; i < 2; i++) {
       assertThatThrownBy(
               () ->
@@ -57,7 +57,7 @@ final class ResponseMemoryBudgetTest {
     }
   }
 
-  /** Who has room for it keeps it until all have asked, so that all would have it at once. */
+  /** Each read holds its memory until all have requested theirs, so that the demands overlap. */
   private String largeAnswer(long maxBytes) {
     if (maxBytes < LARGE_BYTES) {
       if (maxBytes == ResponseMemoryBudget.SMALL_BYTES) {
@@ -72,7 +72,7 @@ final class ResponseMemoryBudgetTest {
     return "large";
   }
 
-  /** A call that is over as soon as it has its answer. */
+  /** A call that is over as soon as it has its response. */
   private void answer(Inbox<String> inbox, LongFunction<String> work) {
     try (Context.CancellableContext call = Context.current().withCancellation()) {
       responseMemoryBudget.answer(

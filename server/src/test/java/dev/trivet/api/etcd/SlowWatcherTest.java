@@ -37,7 +37,7 @@ final class SlowWatcherTest {
   }
 
   @Test
-  void whoDoesNotReadHoldsUpNobodyAndGetsEverythingOnceHeReads() {
+  void aStalledWatcherBlocksNoOtherAndLaterGetsEveryEvent() {
     Reader slow = open();
     slow.create();
     Inbox<WatchResponse> other = new Inbox<>();
@@ -62,7 +62,7 @@ final class SlowWatcherTest {
   }
 
   @Test
-  void whoAsksAndDoesNotReadTheAnswersIsHeldBack() {
+  void aClientThatDoesNotReadItsResponsesGetsBackpressure() {
     Reader slow = open();
 
     for (int sent = 0; slow.requests().isReady() && sent < MOST_REQUESTS; sent++) {
@@ -80,7 +80,7 @@ final class SlowWatcherTest {
     return reader;
   }
 
-  /** Of an empty range: each is answered by its refusal. */
+  /** Each has an empty range, so each is rejected. */
   private static WatchRequest refused() {
     return WatchRequest.newBuilder()
         .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY).setRangeEnd(KEY))
@@ -104,7 +104,7 @@ final class SlowWatcherTest {
         .toList();
   }
 
-  /** A caller that asks for no message until it is told to. */
+  /** A caller that requests no message until the test allows it. */
   private static final class Reader implements ClientResponseObserver<WatchRequest, WatchResponse> {
     private final Inbox<WatchResponse> inbox = new Inbox<>();
     private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;

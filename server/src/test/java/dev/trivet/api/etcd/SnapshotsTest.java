@@ -55,7 +55,7 @@ final class SnapshotsTest {
     Receiver<SnapshotResponse> receiver = new Receiver<>();
     try (Store store = Store.open(folder, StoreOptions.DEFAULT)) {
       Thread replacement = new Thread(store::clear);
-      // It is asked once the snapshot has its view.
+      // It is called once the snapshot has its view.
       InstantSource clock =
           () -> {
             replacement.start();

@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * One stream's life on a server whose revision is known: watchers of every kind, changes, and what
- * is heard of them.
+ * One stream on a server with a known revision: watchers of every kind, changes, and the resulting
+ * events.
  */
 final class WatchScript {
   private final KVGrpc.KVBlockingStub keys;

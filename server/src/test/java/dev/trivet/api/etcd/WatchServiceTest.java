@@ -71,7 +71,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void eachWatcherOfAStreamGetsWhatItAskedForUnderItsId() {
+  void eachWatcherOfAStreamGetsItsEventsUnderItsId() {
     create(watching("watch/many"));
     create(watching("watch/many").setPrevKv(true).addFilters(FilterType.NODELETE));
     create(watching("watch/many").setWatchId(7).addFilters(FilterType.NOPUT));
@@ -116,7 +116,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void afterItsCancellationAWatcherHearsNothing() {
+  void aCancelledWatcherReceivesNothing() {
     create(watching("watch/cancel"));
     create(watching("watch/cancel"));
     inbox.awaitCount(2);
@@ -131,9 +131,9 @@ final class WatchServiceTest {
     assertThat(eventsOf(1)).hasSize(1);
   }
 
-  /** Some clients say at once that they will ask for no more. */
+  /** Some clients half-close the stream at once. */
   @Test
-  void watchersGoOnWhoseCallerHasNothingMoreToAsk() {
+  void watchersContinueAfterAHalfClose() {
     long first = put("watch/closed");
     create(watching("watch/closed").setStartRevision(first));
     stream.onCompleted();
@@ -147,7 +147,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void aStreamOfNobodyThatTakesNoMoreRequestsEnds() {
+  void aHalfClosedStreamWithoutWatchersEnds() {
     create(watching("watch/over"));
     stream.onNext(
         WatchRequest.newBuilder().setCancelRequest(WatchCancelRequest.newBuilder()).build());
@@ -178,7 +178,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void progressIsToldOnceEverythingBeforeItIsSent() {
+  void progressIsReportedOnceEverythingBeforeItIsSent() {
     create(watching("watch/progress"));
     inbox.awaitCount(1);
     long revision = put("watch/progress");
@@ -195,7 +195,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void anIdleWatcherThatAskedForItIsToldOfProgressByItself() {
+  void anIdleWatcherGetsThePeriodicProgressThatItRequested() {
     create(watching("watch/idle").setProgressNotify(true));
     create(watching("watch/idle"));
     inbox.awaitCount(2);
@@ -208,9 +208,9 @@ final class WatchServiceTest {
     assertThat(eventsIn(inbox.messages())).isEmpty();
   }
 
-  /** Clients resume behind the revision that they heard of last. */
+  /** Clients resume after the last revision that they received. */
   @Test
-  void progressIsNotToldFromBeforeTheBeginOfAWatcherOfTheFuture() {
+  void progressIsNotReportedBeforeAWatchersFutureStartRevision() {
     long now = put("watch/elsewhere");
     create(watching("watch/future").setStartRevision(now + 4).setProgressNotify(true));
     create(watching("watch/idle").setProgressNotify(true));
@@ -252,12 +252,12 @@ final class WatchServiceTest {
 
   /** etcd's client would lose what comes in between, or the pieces before. */
   @Test
-  void whileARevisionComesInPiecesAStreamHearsOfNoOtherWatcher() {
+  void theFragmentsOfARevisionAreNotInterleavedWithOtherWatchers() {
     ByteString large = ByteString.copyFrom(new byte[1 << 20]);
     for (int i = 0; i < 10; i++) {
       var _ = keys.put(PutRequest.newBuilder().setKey(key("watch/w" + i)).setValue(large).build());
     }
-    // Who has not seen the puts yet would be told of them.
+    // A watcher would receive the puts if they had not been dispatched yet.
     var _ = follower.range(RangeRequest.newBuilder().setKey(key("watch/w")).build());
     create(watching("watch/w").setRangeEnd(key("watch/x")).setFragment(true));
     create(watching("watch/w").setRangeEnd(key("watch/x")));

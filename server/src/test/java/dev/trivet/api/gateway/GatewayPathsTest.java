@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Services that do nothing, behind a guard that refuses each call with its method's name. */
+/** Empty services, behind an interceptor that rejects each call with its method's name. */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class GatewayPathsTest {
@@ -154,7 +154,7 @@ final class GatewayPathsTest {
   }
 
   @Test
-  void whoIsAnsweredBeforeItsBodyIsOverMayAskAgainOnTheSameConnection() throws Exception {
+  void aConnectionIsReusableAfterAResponseThatPrecedesTheEndOfTheBody() throws Exception {
     String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: node\r\nContent-Length: 2\r\n\r\n";
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
       socket.setSoTimeout(10_000);

@@ -70,7 +70,7 @@ final class JsonCallTest {
               JsonGateway.conversations(services, guards)));
   private final HttpClient http = HttpClient.newHttpClient();
 
-  /** Lets nobody in but who shows the right token. */
+  /** Accepts only callers with the right token. */
   private static final class Guard implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -85,8 +85,8 @@ final class JsonCallTest {
   }
 
   /**
-   * Ranges wait for ever, puts are refused at once. A deletion ends without an answer, a
-   * transaction with one so deep that nothing writes it.
+   * Ranges wait forever, and puts are rejected at once. A deletion ends without a response, and a
+   * transaction with one that is too deep to encode.
    */
   private final class Waiting extends KVGrpc.KVImplBase {
     @Override
@@ -114,7 +114,7 @@ final class JsonCallTest {
             TxnResponse.newBuilder()
                 .addResponses(ResponseOp.newBuilder().setResponseTxn(answer))
                 .build();
-        // Remembered, so that asking for the whole one's goes one level deep.
+        // Cached, so that computing it for the enclosing message recurses only one level.
         var _ = answer.getSerializedSize();
       }
       observer.onNext(answer);
@@ -190,7 +190,7 @@ final class JsonCallTest {
   }
 
   @Test
-  void aTimeThatIsNoneIsRefused() throws Exception {
+  void aMalformedTimeoutIsRejected() throws Exception {
     HttpResponse<String> refused = post("/v3/kv/range", "right", "Grpc-Timeout", "100");
 
     assertThat(refused.statusCode()).isEqualTo(400);
@@ -206,7 +206,7 @@ final class JsonCallTest {
 
   @ParameterizedTest
   @CsvSource({"deleterange, without a response", "txn, failed to encode"})
-  void aCallWithoutAnAnswerThatCanBeWrittenIsAnInternalError(String method, String reason)
+  void aCallWithoutAResponseThatCanBeWrittenIsAnInternalError(String method, String reason)
       throws Exception {
     HttpResponse<String> failed = post("/v3/kv/" + method, "right");
 
@@ -222,7 +222,7 @@ final class JsonCallTest {
     "CORRUPT, 500, 15",
     "INTERNAL, 500, 13",
   })
-  void aRefusalsCodeDecidesOnTheStatusAsInEtcd(ErrorCode refusal, int status, int code)
+  void aRejectionsCodeDecidesOnTheStatusAsInEtcd(ErrorCode refusal, int status, int code)
       throws Exception {
     refusals = refusal;
 

@@ -157,7 +157,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void whatAnElectionRefusesHasStatus500() throws Exception {
+  void anElectionErrorHasStatus500() throws Exception {
     String name = base64("json/election");
     String notLeading =
         "{\"leader\":{\"name\":\"%1$s\",\"key\":\"%1$s\",\"rev\":\"1\"}}".formatted(name);
@@ -177,7 +177,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void whatCannotBeServedIsRefusedClearly() throws Exception {
+  void anUnsupportedRequestGetsAClearError() throws Exception {
     assertThat(post(leader, "/v3/kv/range", "{\"key\":").statusCode()).isEqualTo(400);
     assertThat(post(leader, "/v3/kv/range", "[]").statusCode()).isEqualTo(400);
     assertThat(post(leader, "/v3/kv/range", "{\"key\":\"%%\"}").statusCode()).isEqualTo(400);
@@ -187,7 +187,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void whatIsTooDeepIsRefusedAndTheNextRequestIsServed() throws Exception {
+  void aTooDeeplyNestedRequestIsRejectedAndTheNextIsServed() throws Exception {
     String brackets = "[".repeat(200_000);
     String nested = "{\"success\":[{\"request_txn\":".repeat(500) + "{}" + "}]}".repeat(500);
 
@@ -198,7 +198,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void anEnumsUnknownNameIsRefusedAndNotTakenForItsZero() throws Exception {
+  void anEnumsUnknownNameIsRejectedAndNotTakenForItsZero() throws Exception {
     String compare = "{\"compare\":[{\"key\":\"YQ==\",\"target\":%s}]}";
 
     HttpResponse<String> refused = post(leader, "/v3/kv/txn", compare.formatted("\"CREATED\""));
@@ -215,7 +215,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void membersAndStatusAreTold() throws Exception {
+  void membersAndStatusAreReported() throws Exception {
     String members = post(follower, "/v3/cluster/member/list", "").body();
     String users = post(follower, "/v3/auth/status", "").body();
     String status = post(follower, "/v3/maintenance/status", "").body();

@@ -9,8 +9,8 @@ import java.io.OutputStream;
 import java.net.Socket;
 
 /**
- * One post whose answer is lines that come while it lasts, with a socket of its own: so that a test
- * says when something is sent, read, or given up.
+ * A POST with a streamed response of lines. It has its own socket, so that a test controls when to
+ * send, read or cancel.
  */
 final class JsonStream implements AutoCloseable {
   private final Socket socket;
@@ -24,7 +24,7 @@ final class JsonStream implements AutoCloseable {
     in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
   }
 
-  /** The body is whole, and its length is told. */
+  /** The body is complete, and has a Content-Length. */
   static JsonStream post(String address, String path, String body) throws IOException {
     JsonStream stream = new JsonStream(address);
     stream.send(
@@ -45,7 +45,7 @@ final class JsonStream implements AutoCloseable {
     send("%x\r\n%s\r\n".formatted(piece.length(), piece));
   }
 
-  /** The next answer; each is one chunk with one line. */
+  /** The next response; each is one chunk with one line. */
   String line() throws IOException {
     if (!isHeadRead) {
       isHeadRead = true;

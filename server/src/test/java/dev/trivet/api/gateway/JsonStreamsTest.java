@@ -41,7 +41,7 @@ final class JsonStreamsTest {
   }
 
   @Test
-  void aWatchThatIsPostedWholeSaysAtOnceThatItIsThereAndGoesOn() throws Exception {
+  void aWatchWithACompleteBodyIsConfirmedAtOnceAndContinues() throws Exception {
     try (JsonStream watch = JsonStream.post(address, "/v3/watch", create("streams/a"))) {
       String created = watch.line();
       node.put("streams/a", "1");
@@ -80,7 +80,7 @@ final class JsonStreamsTest {
   }
 
   @Test
-  void aWatchHearsWhatItsBodyStillSays() throws Exception {
+  void aWatchAcceptsLaterRequestsInItsBody() throws Exception {
     try (JsonStream watch = JsonStream.open(address, "/v3/watch")) {
       watch.say(create("streams/b"));
       assertThat(watch.line()).contains("\"created\":true");
@@ -131,7 +131,7 @@ final class JsonStreamsTest {
   }
 
   @Test
-  void aClientThatDoesNotReadHoldsNobodyUpAndMissesNothing() throws Exception {
+  void aClientThatDoesNotReadBlocksNoOtherAndMissesNothing() throws Exception {
     String value = "v".repeat(60_000);
     try (JsonStream slow = JsonStream.post(address, "/v3/watch", create("streams/f"));
         JsonStream quick = JsonStream.post(address, "/v3/watch", create("streams/f"))) {
@@ -155,7 +155,7 @@ final class JsonStreamsTest {
   }
 
   @Test
-  void aRenewalIsOneLineAndTheAnswersEnd() throws Exception {
+  void aRenewalIsOneLineAndTheResponsesEnd() throws Exception {
     String granted = post("/v3/lease/grant", "{\"TTL\":100}").body();
     String id = field(granted, "ID");
 

@@ -37,7 +37,7 @@ final class WebSocketTest {
     node = cluster.follower(0);
   }
 
-  /** What a socket hears: texts, and how it ended. */
+  /** The text messages that a socket receives, and how it ended. */
   private static final class Ear implements WebSocket.Listener {
     private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
     private final StringBuilder part = new StringBuilder();
@@ -85,7 +85,7 @@ final class WebSocketTest {
   }
 
   @Test
-  void aWatchHearsWhatIsAskedAndTellsEachEventInAMessageOfItsOwn() throws Exception {
+  void aWatchAcceptsRequestsAndSendsEachEventInItsOwnMessage() throws Exception {
     Ear ear = new Ear();
     WebSocket socket = open("/v3/watch", ear);
 
@@ -102,7 +102,7 @@ final class WebSocketTest {
   }
 
   @Test
-  void pingsAreAnsweredWhileAWatchIsSilentAndItGoesOnHearing() throws Exception {
+  void anIdleWatchRespondsToPingsAndKeepsReading() throws Exception {
     Ear ear = new Ear();
     WebSocket socket = open("/v3/watch", ear);
 
@@ -118,7 +118,7 @@ final class WebSocketTest {
   }
 
   @Test
-  void whoClosesOrIsGoneWatchesNoMore() throws Exception {
+  void aCloseOrDisconnectCancelsTheWatch() throws Exception {
     int before = node.watchCount();
     Ear ear = new Ear();
     WebSocket closing = open("/v3/watch", ear);

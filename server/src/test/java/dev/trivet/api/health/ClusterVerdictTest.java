@@ -135,7 +135,7 @@ final class ClusterVerdictTest {
   }
 
   @Test
-  void nobodyIsToldToWaitForACopyOfLostData() {
+  void theAdviceForLostDataIsNeverToWaitForACopy() {
     Verdict verdict = ClusterVerdict.of(status("lost lost lost").build(), NO_ALARMS);
 
     assertThat(verdict.getFindingsList())

@@ -50,7 +50,7 @@ final class HealthPagesTest {
   }
 
   @Test
-  void aNodeThatLacksAnExtentIsReadyOnlyIfDataIsNotAskedFor() throws Exception {
+  void aNodeThatLacksAnExtentIsReadyOnlyWithoutTheDataCheck() throws Exception {
     ApiNode node = cluster.follower(0);
     String address = node.self.clientAddress();
     byte[] extent = new byte[ExtentId.BYTES];
@@ -69,7 +69,7 @@ final class HealthPagesTest {
   }
 
   @Test
-  void whoAsksOverGrpcHearsThatANodeServes() {
+  void theGrpcHealthCheckReportsServing() {
     HealthCheckRequest request = HealthCheckRequest.getDefaultInstance();
     Channel node = cluster.follower(0).channel;
     Inbox<HealthCheckResponse> watch = new Inbox<>();
@@ -121,7 +121,7 @@ final class HealthPagesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"NOSPACE", "CORRUPT"})
-  void aClusterWithAnAlarmIsUnhealthyUnlessThatIsNotAskedFor(AlarmType alarm) throws Exception {
+  void aClusterWithAnAlarmIsUnhealthyUnlessTheAlarmIsExcluded(AlarmType alarm) throws Exception {
     String node = cluster.leader().self.clientAddress();
     set(alarm, AlarmRequest.AlarmAction.ACTIVATE);
     try {

@@ -82,7 +82,7 @@ final class ClientPortTest {
                       }),
               Map.of("/pieces", new InPieces())));
 
-  /** Answers with the pieces of the body, once all are there. */
+  /** Echoes the body once all its chunks have arrived. */
   private static final class InPieces implements StreamingHttpHandler {
     @Override
     public boolean isBodyInPieces() {
@@ -182,7 +182,7 @@ final class ClientPortTest {
   }
 
   @Test
-  void aClientThatOffersHttp2ByUpgradeIsAnsweredInHttp1() throws Exception {
+  void aClientThatOffersAnHttp2UpgradeIsServedInHttp1() throws Exception {
     try (HttpClient upgrading = HttpClient.newHttpClient()) {
       HttpResponse<String> reply =
           upgrading.send(HttpRequest.newBuilder(uri("/echo/x")).build(), BodyHandlers.ofString());
@@ -193,13 +193,13 @@ final class ClientPortTest {
   }
 
   @Test
-  void theLongestPathAnswersAndAnUnknownOneIsNotFound() throws Exception {
+  void theLongestPrefixMatchesAndAnUnknownPathIsNotFound() throws Exception {
     assertThat(post("/echo/deep/x", "").body()).isEqualTo("deep");
     assertThat(post("/nowhere", "").statusCode()).isEqualTo(404);
   }
 
   @Test
-  void aBodyAboveTheLimitIsRefusedAndOneAtTheLimitIsNot() throws Exception {
+  void aBodyAboveTheLimitIsRejectedAndOneAtTheLimitIsNot() throws Exception {
     assertThat(post("/echo/x", "a".repeat(ClientPort.MAX_BODY_BYTES)).statusCode()).isEqualTo(200);
     assertThat(post("/echo/x", "a".repeat(ClientPort.MAX_BODY_BYTES + 1)).statusCode())
         .isEqualTo(413);
@@ -221,7 +221,7 @@ final class ClientPortTest {
                     .getBytes(US_ASCII));
         socket.getOutputStream().write(half);
       }
-      // Who came too late is cut off.
+      // Clients beyond the budget are disconnected.
       await().until(() -> sockets.stream().anyMatch(ClientPortTest::isCutOff));
 
       assertThat(post("/echo/x", "small").statusCode()).isEqualTo(200);
@@ -247,7 +247,7 @@ final class ClientPortTest {
   }
 
   @Test
-  void aThrownErrorIsAnsweredByItsRow() throws Exception {
+  void aThrownErrorGetsTheStatusOfItsCode() throws Exception {
     HttpResponse<String> refused = post("/refuse", "");
     HttpResponse<String> bug = post("/bug", "");
 
@@ -258,7 +258,7 @@ final class ClientPortTest {
   }
 
   @Test
-  void pipelinedRequestsAreAnsweredInOrder() throws Exception {
+  void pipelinedRequestsAreServedInOrder() throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
       String requests =
           String.join(
@@ -277,7 +277,7 @@ final class ClientPortTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/echo/x", "/pieces"})
-  void whoSendsAllOfABodyThatIsTooLongHearsSoAndMayGoOn(String next) throws Exception {
+  void anOversizedBodyIsRejectedAndTheConnectionStaysUsable(String next) throws Exception {
     String head = "POST %s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n";
     int tooLong = 2 * ClientPort.MAX_BODY_BYTES;
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
@@ -296,7 +296,7 @@ final class ClientPortTest {
   }
 
   @Test
-  void anOldClientThatWantsToStayIsToldThatItMay() throws Exception {
+  void keepAliveIsConfirmedToAnHttp10Client() throws Exception {
     String request = "GET /echo/x HTTP/1.0\r\nConnection: keep-alive\r\n\r\n";
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
       socket.getOutputStream().write(request.getBytes(US_ASCII));
@@ -310,14 +310,14 @@ final class ClientPortTest {
   }
 
   @Test
-  void whoDoesNotReadAnswersGetsNoMoreOfThemThanTheConnectionHolds() throws Exception {
+  void unreadResponsesAreLimitedToTheSocketBuffers() throws Exception {
     int requests = 200;
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
       socket
           .getOutputStream()
           .write("GET /large HTTP/1.1\r\nHost: x\r\n\r\n".repeat(requests).getBytes(US_ASCII));
 
-      // Others are served in turn with that connection.
+      // Other requests are interleaved with those of that connection.
       for (int i = 0; i < requests; i++) {
         assertThat(post("/echo/x", "").statusCode()).isEqualTo(200);
       }
@@ -328,7 +328,7 @@ final class ClientPortTest {
   }
 
   @Test
-  void whatIsNeitherProtocolIsRefused() throws Exception {
+  void anUnknownProtocolIsRejected() throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
       socket.getOutputStream().write("PRI and then not\r\n\r\n".getBytes(US_ASCII));
 

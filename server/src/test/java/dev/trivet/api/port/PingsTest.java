@@ -60,7 +60,7 @@ final class PingsTest {
   }
 
   @Test
-  void whoPingsWithoutPauseIsSentAway() throws Exception {
+  void aClientThatPingsTooOftenIsDisconnected() throws Exception {
     try (Connection connection = new Connection(port.number())) {
       for (int ping = 1; ping <= ONE_TOO_MANY; ping++) {
         connection.ping();
@@ -72,7 +72,7 @@ final class PingsTest {
   }
 
   @Test
-  void whoSendsNothingIsPinged() throws Exception {
+  void anIdleClientIsPinged() throws Exception {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     Served nothing = new Served(List.of(), List.of(), Map.of(), Map.of());
     try (ClientPort hasty = new ClientPort(address, nothing, Duration.ofMillis(50))) {

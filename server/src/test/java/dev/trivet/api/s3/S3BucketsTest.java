@@ -230,7 +230,7 @@ final class S3BucketsTest {
   }
 
   @Test
-  void corsRulesAnswerPreflightsAndMarkErrorsToo() throws IOException {
+  void corsRulesApplyToPreflightsAndErrors() throws IOException {
     String bucket = node.newBucket();
     CORSRule rule =
         CORSRule.builder()

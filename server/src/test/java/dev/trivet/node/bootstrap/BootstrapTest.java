@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fresh nodes with real folders and real peer ports on loopback. */
+/** Fresh nodes with real directories and real peer ports on loopback. */
 final class BootstrapTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
@@ -37,7 +37,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void freshFoundersAgreeOnOneCluster() throws IOException {
+  void freshInitialMembersAgreeOnOneCluster() throws IOException {
     List<InitialMember> document = document("n1", "n2", "n3");
 
     List<Fresh> nodes = List.of(node(document, 0), node(document, 1), node(document, 2));
@@ -50,7 +50,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void nobodyFoundsWhileAFounderIsMissing() throws IOException {
+  void bootstrapWaitsForAllInitialMembers() throws IOException {
     List<InitialMember> document = document("n1", "n2", "n3");
 
     Fresh first = node(document, 0);
@@ -62,7 +62,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void aFounderWhoseFolderWasLostWaitsAtTheDoorUntilItIsAdmitted() throws Exception {
+  void anInitialMemberThatLostItsDirectoryWaitsUntilItIsAdded() throws Exception {
     List<InitialMember> document = document("n1", "n2");
     Fresh first = node(document, 0);
     Fresh second = node(document, 1);
@@ -82,7 +82,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void aNodeThatTheFirstToAnswerDoesNotKnowAsksTheOthersToo() throws Exception {
+  void aNodeUnknownToTheFirstResponderQueriesTheOthersToo() throws Exception {
     List<InitialMember> document = document("n1", "n2", "n3");
     List<Fresh> founders = List.of(node(document, 0), node(document, 1), node(document, 2));
     await().atMost(LIMIT).until(() -> founders.stream().allMatch(Fresh::isMember));
@@ -90,7 +90,7 @@ final class BootstrapTest {
     Fresh wiped = node(document, 0);
     await().atMost(LIMIT).until(() -> wiped.founding.waitsFor().contains("is waiting to join"));
 
-    // Only the leader knows whom it is admitting.
+    // Only the leader knows which node it is adding.
     founders.get(1).admitting.add(wiped.founding.identity().self());
     await().atMost(LIMIT).until(wiped::isMember);
     wiped.close();

@@ -31,7 +31,7 @@ final class IdentityFileTest {
   }
 
   @Test
-  void anotherFolderIsAnotherIncarnation() throws IOException {
+  void anotherDirectoryIsAnotherIncarnation() throws IOException {
     Random random = new Random(1);
 
     Identity one = new IdentityFile(Files.createDirectory(folder.resolve("1"))).open(N1, random);
@@ -89,21 +89,21 @@ final class IdentityFileTest {
   }
 
   @Test
-  void aFolderWithoutIdentityThatHoldsDataIsRefused() throws IOException {
+  void aDirectoryWithoutIdentityThatHoldsDataIsRejected() throws IOException {
     Files.createDirectory(folder.resolve("store"));
 
     assertThat(refusal(N1)).isEqualTo(ErrorCode.DATA_FOREIGN);
   }
 
   @Test
-  void theFolderOfAnotherNodeIsRefused() throws IOException {
+  void theDirectoryOfAnotherNodeIsRejected() throws IOException {
     new IdentityFile(folder).open(N1, new Random(1));
 
     assertThat(refusal(new InitialMember("n2", N1.addresses()))).isEqualTo(ErrorCode.DATA_FOREIGN);
   }
 
   @Test
-  void aFolderIsHeldByOneProcessAtATime() throws IOException {
+  void aDirectoryIsHeldByOneProcessAtATime() throws IOException {
     try (DataDirectory _ = DataDirectory.open(folder)) {
       assertThatThrownBy(() -> DataDirectory.open(folder)).isInstanceOf(TrivetException.class);
     }

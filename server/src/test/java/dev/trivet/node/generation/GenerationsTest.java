@@ -98,7 +98,7 @@ final class GenerationsTest {
     assertThat(call(nodes[0], nodes[1], B)).isEqualTo(Status.Code.OK);
   }
 
-  /** Node a at generation 1, after it has told the witness of generation 2. */
+  /** Node a at generation 1, after it has reported generation 2 to the witness. */
   private Generations restoredCopyKnownTo(Generations witness) throws IOException {
     Generations a = open(A);
     Path file = directory.resolve("a").resolve(GenerationFile.NAME);

@@ -50,7 +50,7 @@ final class CertificatesTest {
   }
 
   @Test
-  void aKeyOfAnotherCertificateIsRefused() {
+  void aKeyOfAnotherCertificateIsRejected() {
     assertIsRefused(
         files(authority.certificate("n1"), "n2"),
         "n2.key: it is not the key of the certificate in " + authority.certificate("n1"));
@@ -58,7 +58,7 @@ final class CertificatesTest {
   }
 
   @Test
-  void aCertificateThatIsNotValidNowIsRefusedWithItsTime() {
+  void aCertificateThatIsNotValidNowIsRejectedWithItsTime() {
     InstantSource later = () -> Instant.now().plus(Duration.ofDays(20));
     InstantSource before = () -> Instant.now().minus(Duration.ofDays(20));
 
@@ -81,7 +81,7 @@ final class CertificatesTest {
   }
 
   @Test
-  void anOldFormOfKeyIsRefusedWithTheCommandThatMakesTheNewOne() throws Exception {
+  void anOldFormOfKeyIsRejectedWithTheCommandThatMakesTheNewOne() throws Exception {
     authority.openssl(List.of("ec", "-in", "n1.key", "-out", folder.resolve("old.key").toString()));
 
     assertIsRefused(

@@ -23,7 +23,7 @@ final class RemovalDetectorTest {
   }
 
   @Test
-  void whoHasNotHeardOfAnAdmissionYetDoesNotEndIt() {
+  void aMemberWithAnOutdatedConfigurationDoesNotStopANewNode() {
     StandingResponse before = without(5_200);
 
     assertThat(RemovalDetector.isLeftOut(5_300, 5_299, 4, List.of(before, before, before)))

@@ -20,7 +20,7 @@ final class BatchLingerTest {
   }
 
   @Test
-  void anEntryWaitsForThoseWhoWereAnsweredAndThoseWhoWaitedBehindThem() {
+  void anEntryWaitsForTheAcknowledgedWritersAndThoseQueuedAfterThem() {
     entry(5, 3);
 
     assertThat(batchLinger.wait(6, now)).isEqualTo(ROUND);
@@ -44,7 +44,7 @@ final class BatchLingerTest {
   }
 
   @Test
-  void whoLeavesIsWaitedForOnce() {
+  void aWriterThatLeavesIsAwaitedOnlyOnce() {
     entry(5, 3);
     batchLinger.wait(4, now);
     now += ROUND;
@@ -83,7 +83,7 @@ final class BatchLingerTest {
     assertThat(batchLinger.wait(14, now)).isZero();
   }
 
-  /** An entry sets out now and is answered a round later. */
+  /** An entry is sent now and acknowledged one round trip later. */
   private void entry(int commands, int waitingBehindIt) {
     batchLinger.began(commands);
     now += ROUND;

@@ -45,7 +45,7 @@ final class ForwardingTest {
   @TempDir Path folder;
 
   @Test
-  void eachOfManyCommandsOfAFollowerGetsItsOwnAnswer() throws Exception {
+  void eachOfManyCommandsOfAFollowerGetsItsOwnResponse() throws Exception {
     List<Command> commands = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
       commands.add(Cluster.command(i % 2_000));
@@ -56,8 +56,8 @@ final class ForwardingTest {
             .setCreateVolume(CreateVolume.newBuilder().setName("x".repeat(9 << 20)))
             .build());
 
-    // Nobody shall stand for election because the machine is busy: a leader that loses its place
-    // refuses what waits.
+    // A busy machine must not cause an election, because a deposed leader rejects the queued
+    // commands.
     try (Cluster cluster = Cluster.of(3, folder, Cluster.PACE, Duration.ofSeconds(5))) {
       Node leader = cluster.leader();
       Node follower =
@@ -88,12 +88,12 @@ final class ForwardingTest {
   }
 
   @Test
-  void whatWaitsForTheLeaderIsBoundedByItsBytesUntilItIsAnswered() throws IOException {
+  void forwardedCommandsAreBoundedByTheirBytesUntilTheyComplete() throws IOException {
     Command large =
         Command.newBuilder()
             .setCreateVolume(CreateVolume.newBuilder().setName("v".repeat(1 << 20)))
             .build();
-    // The kernel takes the connection, and nobody ever reads it.
+    // The kernel accepts the connection, but nothing reads it.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       ManagedChannel channel =
           NettyChannelBuilder.forAddress(silent.getLocalSocketAddress()).usePlaintext().build();
@@ -121,7 +121,7 @@ final class ForwardingTest {
     return ((TrivetException) answer.exceptionNow()).code();
   }
 
-  /** Leads to the same node, whoever is asked for. */
+  /** Connects to the same node for every member. */
   private record OneWay(Channel channel) implements PeerNetwork {
     @Override
     public Member self() {

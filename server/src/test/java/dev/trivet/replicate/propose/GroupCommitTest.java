@@ -46,7 +46,7 @@ final class GroupCommitTest {
   }
 
   @Test
-  void noProposalWaitsForEverForALogThatDoesNotAnswer() throws Exception {
+  void aProposalTimesOutIfTheLogDoesNotRespond() throws Exception {
     try (GroupCommit commits = started(new CompletableFuture<>())) {
       CompletableFuture<Committed> first = propose(commits, 1);
       await().until(() -> appended.size() == 1);
@@ -147,7 +147,7 @@ final class GroupCommitTest {
   }
 
   @Test
-  void aFullQueueRefusesOneMoreAtOnceAndTakesAnotherOnceThereIsRoom() throws Exception {
+  void aFullQueueRejectsOneMoreAtOnceAndTakesAnotherOnceThereIsRoom() throws Exception {
     CountDownLatch isOver = new CountDownLatch(1);
     try (GroupCommit commits = started(new CompletableFuture<>())) {
       network.execute(() -> waitFor(isOver));
@@ -161,7 +161,7 @@ final class GroupCommitTest {
       assertFails(oneMore, ErrorCode.TOO_MANY_REQUESTS);
       isOver.countDown();
       await().until(() -> !appended.isEmpty());
-      // It waits for an answer that does not come.
+      // It waits for a response that does not come.
       assertFails(propose(commits, 3), ErrorCode.NO_LEADER);
     }
   }

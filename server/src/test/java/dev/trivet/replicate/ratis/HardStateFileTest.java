@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node does not go on with a vote or a term that is not the one it has told. */
+/**
+ * A node does not continue with a vote or term other than the one that it has sent to its peers.
+ */
 final class HardStateFileTest {
   private static final RaftPeerId SELF = RaftPeerId.valueOf("n0@0000000000000001");
   private static final RaftPeerId OTHER = RaftPeerId.valueOf("n1@00000000000000af");
@@ -53,7 +55,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void anyWrongBitInAVoteThatWasToldIsNoticed() throws IOException {
+  void anyFlippedBitInASentVoteIsDetected() throws IOException {
     byte[] right = Files.readAllBytes(file);
     int refused = 0;
 
@@ -74,7 +76,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void aFileThatAFailedWriteLeftEmptyGetsBackWhatWasTold() throws IOException {
+  void aFileEmptiedByAFailedWriteGetsTheSentVoteBack() throws IOException {
     Files.write(file, new byte[0]);
 
     HardStateFile.check(folder);
@@ -83,7 +85,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void aFileThatAFailedWriteLeftEmptyAtTheFirstStartBeginsAnew() throws IOException {
+  void aFileEmptiedByAFailedWriteAtTheFirstStartIsReinitialized() throws IOException {
     Path group = folder.resolve("raft/unborn");
     Storages.open(group).close();
     Path born = group.resolve("current").resolve(RaftFiles.VOTE);
@@ -97,7 +99,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void aFileThatCannotBeReadBesideALogAndWithoutACopyStaysAsItIs() throws IOException {
+  void anUnreadableFileWithALogAndWithoutACopyIsLeftUnchanged() throws IOException {
     Path group = folder.resolve("raft/old");
     Storages.open(group).close();
     Path current = group.resolve("current");
@@ -110,14 +112,14 @@ final class HardStateFileTest {
   }
 
   @Test
-  void anotherVoteInTheTermThanTheOneThatWasToldIsNoticed() throws IOException {
+  void aVoteThatDiffersFromTheOneSentInItsTermIsDetected() throws IOException {
     vote(TERM, SELF);
 
     assertThatThrownBy(() -> HardStateFile.check(folder)).hasMessageContaining(OTHER.toString());
   }
 
   @Test
-  void aFileThatAPowerCutBroughtBackGetsWhatWasToldSince() throws IOException {
+  void aFileRolledBackByAPowerLossGetsTheLaterVoteBack() throws IOException {
     for (RaftStorageMetadata old :
         List.of(
             RaftStorageMetadata.valueOf(TERM - 1, SELF), RaftStorageMetadata.valueOf(TERM, null))) {
@@ -130,7 +132,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void aVoteThatNobodyWasToldBeforeACrashIsNoDamage() throws IOException {
+  void aVoteThatWasNotSentBeforeACrashIsNotDamage() throws IOException {
     vote(TERM + 1, SELF);
 
     assertThatCode(() -> HardStateFile.check(folder)).doesNotThrowAnyException();
@@ -159,7 +161,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void aVoteThatDidNotReachTheDiskIsToldToNobodyAndItsSlotIsTheNextOnes() throws IOException {
+  void anUnsyncedVoteIsNeverSentAndItsSlotIsReused() throws IOException {
     vote(TERM + 1, OTHER);
     isDiskGone = true;
 
@@ -175,7 +177,7 @@ final class HardStateFileTest {
   }
 
   @Test
-  void whateverFailsTheNextStartKnowsTheVoteThatWasTold() throws IOException {
+  void aSentVoteSurvivesAnyFailure() throws IOException {
     Path current = storage.getStorageDir().getCurrentDir().toPath();
     RaftStorageMetadata next = RaftStorageMetadata.valueOf(TERM + 1, SELF);
     vote(TERM + 1, SELF);
@@ -245,7 +247,7 @@ final class HardStateFileTest {
     }
   }
 
-  /** A higher term has no vote that was told; a comment in the file says nothing. */
+  /** No vote was sent in a higher term, and a comment in the file has no effect. */
   private static boolean isHarmless(byte[] content) throws IOException {
     Properties read = properties(content);
     long term = Long.parseLong(read.getProperty("term"));

@@ -15,14 +15,14 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Test;
 
 /**
- * A newcomer from an admission that was broken off, with Ratis played by its answers: the failure
- * that leads there takes half a minute of a process that lives on.
+ * A joining node left by an aborted membership change. Ratis's responses are faked, because the
+ * real failure takes half a minute in a process that keeps running.
  */
 final class LearnerCatchUpFixTest {
   private final List<Object> matched = new ArrayList<>();
 
   @Test
-  void whoHasCommittedWhatTheLeaderHasIsKnownToHaveItThoughNobodyWrites() {
+  void aCaughtUpLearnerIsRecognizedWithoutWrites() {
     look(138, 138, 139);
     assertThat(matched).containsExactly(138L, "told");
   }

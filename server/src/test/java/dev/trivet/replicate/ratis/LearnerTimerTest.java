@@ -29,16 +29,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class LearnerTimerTest {
   @TempDir Path folder;
 
-  /** The leader is gone, and the test speaks in its place: nothing else comes between. */
+  /** The leader is stopped and the test acts as it, so that no other message interferes. */
   @Test
-  void aLearnerWhoseTimerWakesWhileItIsMadeAVoterGoesOn() throws Exception {
+  void aLearnerWhoseTimerWakesWhileItIsMadeAVoterContinues() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder, Cluster.PACE)) {
       Node leader = cluster.leader();
       Node joiner = cluster.newcomer("n9", leader);
       get(leader.replica.add("n9"));
       cluster.awaitApplied(get(leader.replica.propose(command(1))).index());
       cluster.stop(joiner);
-      // A learner has a timer when its folder says at its start that it is one.
+      // A learner has a timer if its stored configuration lists it as a learner at startup.
       Node learner = cluster.start(joiner.self);
       cluster.awaitApplied(get(leader.replica.propose(command(2))).index());
       cluster.stop(leader);

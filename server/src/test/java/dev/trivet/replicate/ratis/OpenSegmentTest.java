@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The file that the log is written to, and its name in the folder. */
+/** The file that the log is written to, and its name in the directory. */
 final class OpenSegmentTest {
   @TempDir Path folder;
 
@@ -88,7 +88,7 @@ final class OpenSegmentTest {
   }
 
   @Test
-  void noEntryCountsAsWrittenInAFolderThatWasRemoved() throws IOException {
+  void noEntryCountsAsWrittenInADirectoryThatWasRemoved() throws IOException {
     Path current = Files.createDirectory(folder.resolve("current"));
     LogDirectory log = new LogDirectory(current, Folders::sync);
     try (FileChannel segment = open("current/segment")) {
@@ -103,7 +103,7 @@ final class OpenSegmentTest {
   }
 
   @Test
-  void everySegmentThatRatisBeginsIsNoticedBeforeAnEntryInItIsAnswered() throws Exception {
+  void everyNewSegmentIsNoticedBeforeAnEntryInItIsAcknowledged() throws Exception {
     ReplicaTimings replicaTimings =
         new ReplicaTimings(1_000_000, 1 << 10, Cluster.PACE.watchEvery());
     Set<Object> segments = new HashSet<>();

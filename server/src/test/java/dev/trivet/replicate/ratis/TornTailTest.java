@@ -65,7 +65,7 @@ final class TornTailTest {
   }
 
   @Test
-  void anEntryOfWhichTheLastSectorsWereNeverWrittenIsCutOff() throws IOException {
+  void anEntryOfWhichTheLastSectorsWereNeverWrittenIsTruncated() throws IOException {
     int last = bounds.getLast();
     int torn = bounds.get(bounds.size() - 2);
     for (int at = nextSector(torn); at < last; at = nextSector(at)) {
@@ -74,7 +74,7 @@ final class TornTailTest {
   }
 
   @Test
-  void anEntryWithAnySectorThatWasNotWrittenIsCutOffWithAllThatFollow() throws IOException {
+  void anEntryWithAnySectorThatWasNotWrittenIsTruncatedWithAllThatFollow() throws IOException {
     for (int entry = 1; entry < bounds.size() - 1; entry++) {
       int start = bounds.get(entry);
       int end = bounds.get(entry + 1);
@@ -85,7 +85,7 @@ final class TornTailTest {
   }
 
   @Test
-  void aNodeWithATornEntryStartsAndGoesOn() throws Exception {
+  void aNodeWithATornEntryStartsAndContinues() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder.resolve("again"), Cluster.PACE)) {
       Node node = cluster.leader();
       Committed kept = Cluster.get(node.replica.propose(command(1, "kept")));
@@ -169,7 +169,7 @@ final class TornTailTest {
   }
 
   @Test
-  void aWrongByteIsRefusedWhereNoSectorIsBlank() throws IOException {
+  void aWrongByteIsRejectedWhereNoSectorIsBlank() throws IOException {
     mustRefuseFlipped(bounds.getLast() - SECTOR, 0xff);
   }
 
@@ -182,7 +182,7 @@ final class TornTailTest {
   }
 
   @Test
-  void anEntryThatWasAppliedIsNeverCutOff() throws IOException {
+  void anEntryThatWasAppliedIsNeverTruncated() throws IOException {
     int torn = bounds.size() - 2;
     byte[] crashed = padded(whole);
     Arrays.fill(crashed, nextSector(bounds.get(torn)), bounds.getLast(), (byte) 0);

@@ -21,7 +21,7 @@ final class ReadBarriersTest {
   @TempDir Path folder;
 
   @Test
-  void aLeaderAnswersReadsAlthoughTheVoterThatItAsksFirstIsSilent() throws Exception {
+  void aLeaderServesReadsAlthoughTheFirstVoterThatItCallsIsUnresponsive() throws Exception {
     AtomicReference<Member> first = new AtomicReference<>();
     try (Cluster cluster =
         Cluster.of(
@@ -44,7 +44,7 @@ final class ReadBarriersTest {
   }
 
   @Test
-  void aVoterThatRefusedConnectionsCountsForTheFirstReadAfterItIsBack() throws Exception {
+  void aVoterThatRejectedConnectionsCountsForTheFirstReadAfterItIsBack() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder, Cluster.PACE)) {
       Node leader = cluster.leader();
       Node voter = cluster.nodes.stream().filter(node -> node != leader).findAny().orElseThrow();

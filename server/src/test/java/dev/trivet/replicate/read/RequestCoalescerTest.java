@@ -22,7 +22,7 @@ final class RequestCoalescerTest {
           calls::add);
 
   @Test
-  void whoAsksWhileAQuestionIsUnderWayGetsTheAnswerToTheNextOne() {
+  void aCallerThatArrivesDuringARequestGetsTheNextResponse() {
     CompletableFuture<Integer> first = requestCoalescer.join();
     finishPass();
     CompletableFuture<Integer> second = requestCoalescer.join();
@@ -42,7 +42,7 @@ final class RequestCoalescerTest {
   }
 
   @Test
-  void aQuestionThatCannotBePutFailsItsCallersAndNobodyElse() {
+  void aRequestThatCannotBeSentFailsOnlyItsOwnCallers() {
     var broken =
         new RequestCoalescer<Integer>(
             () -> {
@@ -55,7 +55,7 @@ final class RequestCoalescerTest {
   }
 
   @Test
-  void afterAFailureTheNextRoundIsAsked() {
+  void theNextRoundStartsAfterAFailure() {
     CompletableFuture<Integer> first = requestCoalescer.join();
     finishPass();
     CompletableFuture<Integer> second = requestCoalescer.join();

@@ -14,8 +14,8 @@ import io.grpc.MethodDescriptor;
 import java.util.function.BooleanSupplier;
 
 /**
- * A node's channels, on which entries and the answers to them are lost while a way is shut; all
- * other calls pass.
+ * A node's channels, which drop entries and their responses while a link is blocked. All other
+ * calls pass.
  */
 final class AppendGate extends InterceptedNetwork {
   /** Whether entries for a member are lost now. */

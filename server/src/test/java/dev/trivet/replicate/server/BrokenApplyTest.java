@@ -77,7 +77,7 @@ final class BrokenApplyTest {
     }
   }
 
-  /** On a disk that stood still, while the others went on. */
+  /** Its disk stalled while the others continued. */
   @Test
   void aSnapshotThatFailsSinceAnotherTakesItsPlaceDoesNotEndTheNode() {
     List<Throwable> fatal = new ArrayList<>();

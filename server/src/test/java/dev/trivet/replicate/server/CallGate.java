@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * A node's channels, on which a test is asked before each call of one method. One that it refuses
- * goes to a method that no node has: as to a newcomer whose port does not serve Raft yet.
+ * A node's channels, which let a test veto each call of one method. A vetoed call goes to an
+ * unknown method, as with a joining node that does not serve Raft yet.
  */
 public final class CallGate extends InterceptedNetwork {
   private final MethodDescriptor<?, ?> method;

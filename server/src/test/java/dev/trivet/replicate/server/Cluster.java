@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/** Some nodes in one process, each in a folder of its own name and incarnation. */
+/** Several nodes in one process, each in a directory for its name and incarnation. */
 public final class Cluster implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
   public static final ReplicaTimings PACE =
@@ -48,7 +48,7 @@ public final class Cluster implements AutoCloseable {
     this.between = between;
   }
 
-  /** Starts founders n0, n1, ... */
+  /** Starts the initial members n0, n1, ... */
   public static Cluster of(int count, Path folder, ReplicaTimings replicaTimings)
       throws IOException {
     return of(count, folder, replicaTimings, ELECTION_MAX);
@@ -57,7 +57,8 @@ public final class Cluster implements AutoCloseable {
   /**
    * Starts a cluster with its own election timeout.
    *
-   * @param electionMax a follower that hears nothing waits no longer before it stands for election
+   * @param electionMax the longest that a follower waits for the leader before it starts an
+   *     election
    */
   public static Cluster of(
       int count, Path folder, ReplicaTimings replicaTimings, Duration electionMax)
@@ -106,7 +107,7 @@ public final class Cluster implements AutoCloseable {
         Member.Role.VOTER);
   }
 
-  /** Starts a member in its folder: for the first time, or again. */
+  /** Starts or restarts a member in its directory. */
   public Node start(Member member) throws IOException {
     Node node =
         new Node(
@@ -121,7 +122,7 @@ public final class Cluster implements AutoCloseable {
     return node;
   }
 
-  /** Starts a node of a new incarnation, and has it wait at the leader's door. */
+  /** Starts a node with a new incarnation, and registers its join request at the leader. */
   public Node newcomer(String name, Node leader) throws IOException {
     Node node = start(member(name));
     leader.door.introduced(node.self);

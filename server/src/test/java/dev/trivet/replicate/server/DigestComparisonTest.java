@@ -36,7 +36,7 @@ final class DigestComparisonTest {
   }
 
   @Test
-  void whenOnlyTwoAnswerAndDifferNobodyStopsAndBothCountIt() throws Exception {
+  void whenOnlyTwoRespondAndDifferNeitherStopsAndBothCountIt() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder, Cluster.PACE)) {
       Node odd = withAnotherState(cluster);
 

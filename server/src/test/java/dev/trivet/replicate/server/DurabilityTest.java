@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What must be on disk before it is told, seen by the order of the events. */
+/** Checks, by the order of events, that state is on disk before it is sent to a peer. */
 @Tag("slow")
 final class DurabilityTest {
   private static final RaftPeerId SELF = RaftPeerId.valueOf("n0@0000000000000001");
@@ -64,7 +64,7 @@ final class DurabilityTest {
   private final List<Throwable> fatal = new ArrayList<>();
   private final DurableEntries entries = new DurableEntries();
 
-  /** What Ratis answers to entries, one after the other. */
+  /** Ratis's responses to entries, in order. */
   private final Deque<CompletableFuture<AppendEntriesReplyProto>> logged = new ArrayDeque<>();
 
   private RaftStorage storage;
@@ -87,13 +87,13 @@ final class DurabilityTest {
   }
 
   @Test
-  void newFoldersAreSyncedUpToTheDataFolder() {
+  void newDirectoriesAreSyncedUpToTheDataDirectory() {
     assertThat(events)
         .containsExactly("vote on disk", "sync data", "sync raft", "sync group", "sync current");
   }
 
   @Test
-  void aVoteIsAnsweredWhenItIsOnDisk() throws Exception {
+  void aVoteIsSentOnceItIsOnDisk() throws Exception {
     RaftServer guarded = RaftRpcGuard.guard(voter(7), votes, entries, new SnapshotDirectories());
     events.clear();
 
@@ -105,7 +105,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aLearnerThatRequestsVotesIsNotToldToShutDown() throws Exception {
+  void aLearnerThatRequestsVotesIsNotShutDown() throws Exception {
     RaftPeer learner = RaftPeer.newBuilder().setId("learner").build();
     RaftServer.Division division =
         standIn(
@@ -129,7 +129,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aQuestionToAnotherIncarnationReachesNobody() {
+  void aRequestForAnotherIncarnationIsNotDelivered() {
     RaftServer guarded = RaftRpcGuard.guard(voter(7), votes, entries, new SnapshotDirectories());
     events.clear();
 
@@ -141,7 +141,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aCandidateAsksAfterItsOwnVoteIsSynced() throws Exception {
+  void aCandidateRequestsVotesAfterItsOwnVoteIsSynced() throws Exception {
     List<Member> members = new Cluster(folder, Cluster.PACE).members(2);
     try (RaftPort candidate = port(members.getFirst());
         RaftPort other = port(members.getLast())) {
@@ -184,7 +184,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aVoteThatCannotBeBroughtToDiskIsNotAnsweredAndStopsTheNode() throws Exception {
+  void aVoteThatCannotBeSyncedIsNotSentAndStopsTheNode() throws Exception {
     DurableVotes broken =
         new DurableVotes(
             _ -> {},
@@ -205,7 +205,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aSyncThatWasInterruptedTellsNothingAndStopsNobodyAndTheNextOneIsDone() throws Exception {
+  void anInterruptedSyncNeitherRespondsNorStopsTheNodeAndTheNextOneRuns() throws Exception {
     AtomicBoolean isInterrupted = new AtomicBoolean();
     DurableVotes interrupted =
         new DurableVotes(
@@ -235,7 +235,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void entriesThatComeAgainAreAnsweredWhenTheirFirstWriteIsOnDisk() throws Exception {
+  void entriesThatComeAgainAreAcknowledgedWhenTheirFirstWriteIsOnDisk() throws Exception {
     CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
     logged.addAll(List.of(first, taken(), taken()));
     RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
@@ -253,7 +253,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void whatIsRefusedIsSaidAtOnce() throws Exception {
+  void aRejectionIsSentAtOnce() throws Exception {
     CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
     logged.addAll(
         List.of(
@@ -267,7 +267,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void aWriteThatASnapshotMadeNeedlessHoldsNobodyBack() throws Exception {
+  void aWriteSupersededByASnapshotBlocksNothing() throws Exception {
     logged.addAll(List.of(new CompletableFuture<>(), taken()));
     RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
     assertThat(guarded.appendEntriesAsync(entry())).isNotDone();
@@ -295,7 +295,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void entriesAreAnsweredWhenTheTermOfTheirLeaderIsOnDisk() throws Exception {
+  void entriesAreAcknowledgedWhenTheTermOfTheirLeaderIsOnDisk() throws Exception {
     storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(3, SELF));
     logged.addAll(List.of(taken(), taken()));
     RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
@@ -312,7 +312,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void entriesThatRatisRefusesHoldNobodyBack() throws Exception {
+  void entriesThatRatisRejectsBlockNothing() throws Exception {
     RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
     assertThatThrownBy(() -> guarded.appendEntriesAsync(entry()))
         .isInstanceOf(NoSuchElementException.class);
@@ -321,7 +321,7 @@ final class DurabilityTest {
     assertThat(guarded.appendEntriesAsync(entry())).isCompleted();
   }
 
-  /** The leader's connection broke, and it begins anew. */
+  /** The leader's connection broke, and it starts over. */
   @Test
   void aSnapshotThatIsBeingPutInPlaceIsNotRemovedByItsNextSending() throws Exception {
     SnapshotDirectories snapshots = new SnapshotDirectories();
@@ -388,7 +388,7 @@ final class DurabilityTest {
         .build();
   }
 
-  /** Answers to entries what was laid out for it. */
+  /** Responds to entries with the prepared responses. */
   private RaftServer follower() {
     RaftPeer self = RaftPeer.newBuilder().setId(SELF).build();
     RaftServer.Division division =

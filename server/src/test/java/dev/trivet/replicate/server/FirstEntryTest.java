@@ -23,9 +23,9 @@ final class FirstEntryTest {
 
   @TempDir Path folder;
 
-  /** The founders that lead are not there, and the test speaks in their place. */
+  /** The initial members that would lead are not running; the test acts as them. */
   @Test
-  void aFounderTakesTheFirstEntryOfTheNextLeaderForThatOfOneThatDidNotLast() throws Exception {
+  void anInitialMemberReplacesTheFirstEntryOfADeposedLeaderWithItsSuccessors() throws Exception {
     try (Cluster cluster = new Cluster(folder, Cluster.PACE)) {
       cluster.founders.addAll(cluster.members(3));
       Node follower = cluster.start(cluster.founders.getFirst());

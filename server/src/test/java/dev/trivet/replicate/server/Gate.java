@@ -38,7 +38,7 @@ final class Gate implements AutoCloseable {
     return door.getLocalPort();
   }
 
-  /** From here on nothing passes, and nobody is told. */
+  /** From now on, all traffic is silently dropped. */
   void shut() {
     isShut = true;
   }
@@ -47,7 +47,7 @@ final class Gate implements AutoCloseable {
     return isShut;
   }
 
-  /** Connections begin anew. */
+  /** New connections are established. */
   void open() throws IOException {
     closeAll();
     isShut = false;

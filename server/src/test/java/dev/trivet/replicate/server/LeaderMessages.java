@@ -9,7 +9,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.util.ProtoUtils;
 
-/** What a leader sends, for tests that speak in its place. */
+/** A leader's messages, for tests that act as the leader. */
 public final class LeaderMessages {
   private LeaderMessages() {}
 

@@ -61,7 +61,7 @@ final class LostServerTest {
   }
 
   @Test
-  void whatIsAskedOfALostLeaderFailsWhenAnotherLeadsAndNotAtItsDeadline() throws Exception {
+  void aCallToALostLeaderFailsAtTheLeaderChangeAndNotAtItsDeadline() throws Exception {
     startThree(Duration.ofMillis(900));
     Node lost = Cluster.leaderOf(nodes);
     Node other = nodes.stream().filter(node -> node != lost).findFirst().orElseThrow();
@@ -78,14 +78,14 @@ final class LostServerTest {
   }
 
   @Test
-  void aFollowerThatIsBackHearsOfEntriesThoughItsOldConnectionsAreSilent() throws Exception {
-    // Nobody else is to lead meanwhile, however busy the machine is.
+  void aReturningFollowerReceivesEntriesAlthoughItsOldConnectionsHang() throws Exception {
+    // The leader must not change meanwhile, however busy the machine is.
     startThree(Duration.ofSeconds(3));
     Node leader = Cluster.leaderOf(nodes);
     Node away = nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
     List<Gate> ways = gates.getOrDefault(away.self.name(), List.of());
     ways.forEach(Gate::shut);
-    // More than who is left to Ratis's own way may miss.
+    // More than a follower may miss under Ratis's default behavior.
     long last = 0;
     for (int i = 0; i < 300; i++) {
       last = Cluster.get(leader.replica.propose(command(i))).index();

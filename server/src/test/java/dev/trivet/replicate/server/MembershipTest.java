@@ -194,7 +194,7 @@ final class MembershipTest {
   }
 
   @Test
-  void aLearnerThatIsGoneKeepsNobodyOut() throws Exception {
+  void aLostLearnerDoesNotBlockJoins() throws Exception {
     Duration silence = Duration.ofSeconds(3);
     ReplicaTimings replicaTimings =
         new ReplicaTimings(1_000_000, 1L << 40, 64 << 20, Duration.ofMillis(300), silence);
@@ -216,7 +216,7 @@ final class MembershipTest {
   }
 
   @Test
-  void aNewcomerThatIsGoneKeepsNobodyOutWhileOthersWrite() throws Exception {
+  void aLostJoinerDoesNotBlockJoinsDuringWrites() throws Exception {
     ReplicaTimings replicaTimings =
         new ReplicaTimings(
             1_000_000, 1L << 40, 64 << 20, Duration.ofMillis(300), Duration.ofSeconds(3));
@@ -280,7 +280,7 @@ final class MembershipTest {
   }
 
   @Test
-  void aLeaderThatIsRemovedStopsAndTheOthersGoOn() throws Exception {
+  void aLeaderThatIsRemovedStopsAndTheOthersContinue() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, Cluster.PACE)) {
       Node leader = cluster.leader();
       cluster.awaitApplied(get(leader.replica.propose(command(1))).index());

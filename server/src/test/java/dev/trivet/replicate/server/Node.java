@@ -35,7 +35,7 @@ public final class Node implements AutoCloseable {
   final ConcurrentLinkedQueue<Long> appliedIndexes = new ConcurrentLinkedQueue<>();
   final AtomicInteger restored = new AtomicInteger();
 
-  /** While somebody holds it, the node applies no more than one entry. */
+  /** While it is held, the node applies at most one entry. */
   public final ReentrantLock applying = new ReentrantLock();
 
   public final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
@@ -45,7 +45,7 @@ public final class Node implements AutoCloseable {
   private final String bindHost;
   private PeerServer server;
 
-  /** Starts a founder, or a node that joins when there are no voters. */
+  /** Starts an initial member, or a joining node if no voters are given. */
   Node(Path directory, Member self, List<Member> voters, ReplicaTimings replicaTimings)
       throws IOException {
     this(directory, self, voters, replicaTimings, Duration.ofMillis(900));

@@ -78,7 +78,7 @@ final class ReplicaTest {
   }
 
   @Test
-  void whenTheLeaderStopsAnotherGoesOnAndWithoutAMajorityNoBarrierHolds() throws Exception {
+  void anotherLeaderTakesOverAndNoBarrierSucceedsWithoutAMajority() throws Exception {
     Node first = cluster.leader();
     Committed before = Cluster.get(first.replica.propose(Cluster.command(1)));
     // Ratis does not count the vote of a node whose log is still empty.
@@ -105,7 +105,7 @@ final class ReplicaTest {
   }
 
   @Test
-  void aLeaderWhoseQuestionNobodyAnswersServesNoBarrier() throws Exception {
+  void aLeaderWithoutResponsesFromVotersServesNoBarrier() throws Exception {
     Node leader = cluster.leader();
     cluster.nodes.stream().filter(node -> node != leader).forEach(Node::closePeerPort);
 
@@ -125,7 +125,7 @@ final class ReplicaTest {
       last = Cluster.get(leader.replica.propose(Cluster.command(i))).index();
     }
     long stateHash = leader.store.stateHash();
-    // A follower that stops before it heard of the last commit rightly applies it after the
+    // A follower that stops before it learns of the last commit correctly applies it after the
     // restart.
     long all = last;
     await()

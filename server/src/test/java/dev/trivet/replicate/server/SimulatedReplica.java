@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedReplica implements CommandLog {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  // Made once: ids cost, and nobody compares them.
+  // Created once, because ids are expensive and never compared.
   private static final ClientId CLIENT = ClientId.randomId();
   private static final RaftGroupId GROUP = RaftGroupId.randomId();
 
@@ -291,7 +291,7 @@ public final class SimulatedReplica implements CommandLog {
     replicated.notifyTermIndexUpdated(position.term(), position.index());
   }
 
-  /** This node leads no more: who waits for Raft's answer is told so, as Ratis does. */
+  /** This node is no longer the leader. Pending proposals fail, as in Ratis. */
   public void steppedDown() {
     NotLeaderException failure =
         new NotLeaderException(RaftGroupMemberId.valueOf(peerId(self), GROUP), null, List.of());
@@ -316,7 +316,7 @@ public final class SimulatedReplica implements CommandLog {
     replicated.notifyTermIndexUpdated(position.term(), position.index());
   }
 
-  /** The commands of an entry, for who looks on. */
+  /** The commands of an entry, for observers. */
   public static Batch decode(byte[] entry) {
     return EntryFormat.decode(java.nio.ByteBuffer.wrap(entry));
   }
@@ -330,7 +330,7 @@ public final class SimulatedReplica implements CommandLog {
     return RaftPeers.id(member);
   }
 
-  /** The model's answers to the real barrier. */
+  /** The model's responses to the real barrier. */
   private static final class Voters implements VoterQuorum {
     private final Raft raft;
     private final RaftPeerId self;

@@ -75,7 +75,7 @@ final class SnapshotTest {
 
   /** The snapshot was in place, and the log before it was not yet given up. */
   @Test
-  void aNodeThatWasKilledWhileItTookASnapshotInGoesOnBehindIt() throws Exception {
+  void aNodeKilledWhileInstallingASnapshotResumesAfterIt() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, SNAPSHOTS_OFTEN)) {
       Node leader = cluster.leader();
       Node away = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
@@ -87,8 +87,8 @@ final class SnapshotTest {
       }
       Path taken = newestCheckpoint(cluster.folderOf(leader.self));
       copy(taken, checkpoints(cluster.folderOf(member)).resolve(taken.getFileName()));
-      // A new leader asks first how far the others are, and sends no snapshot where entries will
-      // do.
+      // A new leader first probes its followers' positions, and sends no snapshot if entries
+      // suffice.
       cluster.stop(leader);
       var _ = cluster.start(leader.self);
       Node next = cluster.leader();
@@ -299,7 +299,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void aNewMemberThatRefusesTheFirstSnapshotsGetsALaterOne() throws Exception {
+  void aNewMemberThatRejectsTheFirstSnapshotsGetsALaterOne() throws Exception {
     AtomicInteger refusals = new AtomicInteger(2);
     BooleanSupplier refuses = () -> refusals.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     try (Cluster cluster =
@@ -319,9 +319,9 @@ final class SnapshotTest {
     }
   }
 
-  /** Where others write, it would soon be far enough behind to be looked at anew. */
+  /** With concurrent writes, it would soon lag enough to be checked again. */
   @Test
-  void aFollowerThatMissedTheFirstSnapshotsGetsALaterOneAlthoughNobodyWrites() throws Exception {
+  void aFollowerThatMissedTheFirstSnapshotsGetsALaterOneWithoutWrites() throws Exception {
     AtomicInteger refusals = new AtomicInteger();
     BooleanSupplier refuses = () -> refusals.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     try (Cluster cluster =
@@ -384,7 +384,8 @@ final class SnapshotTest {
       cluster.stop(joiner);
       Node again = cluster.start(member);
 
-      // Of two voters one was away: the leader may give up at any time until one is elected anew.
+      // One of two voters was down, so the leader may step down at any time until the next
+      // election.
       Committed settled =
           await()
               .atMost(PATIENCE)

@@ -99,12 +99,9 @@ final class StaleReadTest {
     assertThat(nodes).allSatisfy(node -> assertThat(node.fatal).isEmpty());
   }
 
-  /**
-   * Two nodes of three are enough for an answer, but only if both have a vote and neither knows
-   * more.
-   */
+  /** Two of three nodes suffice, but only if both are voters and neither knows a newer term. */
   @Test
-  void aLeaderThatWasSucceededGivesNoBarrierToWhoKnowsTheSuccessorOrHasNoVote() throws Exception {
+  void aDeposedLeaderGivesNoBarrierToALearnerOrANodeThatKnowsItsSuccessor() throws Exception {
     boolean isStillLeading = false;
     for (int round = 0; round < 10 && !isStillLeading; round++) {
       Node old = Cluster.leaderOf(nodes);
@@ -138,7 +135,7 @@ final class StaleReadTest {
         .join();
   }
 
-  /** Asks for barriers all the time, and holds each against what was written when it asked. */
+  /** Requests barriers continuously, and checks each against the writes acknowledged before it. */
   private static final class Reader {
     final AtomicLong required = new AtomicLong(-1);
     private final AtomicLong served = new AtomicLong();

@@ -6,7 +6,7 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.SizeInBytes;
 
-/** Ratis's own folders, without a server. */
+/** Ratis's own directories, without a server. */
 public final class Storages {
   private Storages() {}
 

@@ -18,7 +18,7 @@ final class UnwrittenTermTest {
       Node leader = cluster.leader();
       Node broken = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
       Path file = RaftFiles.logs(cluster.folderOf(broken.self)).getFirst().resolve(RaftFiles.VOTE);
-      // Nothing can be renamed to the name of a folder that is not empty.
+      // A rename onto a non-empty directory fails.
       Files.delete(file);
       Files.createDirectories(file.resolve("in the way"));
 

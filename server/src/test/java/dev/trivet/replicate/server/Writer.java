@@ -4,7 +4,7 @@ import dev.trivet.errors.TrivetException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Proposes one command after the other until it is stopped; goes on after refusals. */
+/** Proposes commands sequentially until it is stopped, and continues after rejections. */
 final class Writer {
   final AtomicLong acknowledged = new AtomicLong();
   private final Replica replica;

@@ -113,9 +113,9 @@ final class SnapshotDirectoriesTest {
     assertThat(begun).doesNotExist();
   }
 
-  /** Ratis moves the folder aside before it puts a received one in its place. */
+  /** Ratis moves the directory aside before it puts a received one in its place. */
   @Test
-  void aFolderThatWasMovedAsideForOneThatNeverCameIsBackAfterARestart() throws IOException {
+  void aDirectoryThatWasMovedAsideForOneThatNeverCameIsBackAfterARestart() throws IOException {
     apply(5);
     var _ = snapshots.write(store);
     Files.move(machine(), machine().resolveSibling("sm.tmp20261223-101112_345"));
@@ -126,7 +126,7 @@ final class SnapshotDirectoriesTest {
   }
 
   @Test
-  void aFolderThatWasMovedAsideForOneThatCameIsRemovedAfterARestart() throws IOException {
+  void aDirectoryThatWasMovedAsideForOneThatCameIsRemovedAfterARestart() throws IOException {
     apply(5);
     var _ = snapshots.write(store);
     Path aside = machine().resolveSibling("sm.tmp20261223-101112_345");

@@ -11,7 +11,7 @@ final class CommitIndexNotifierTest {
   private int entryBytes = 300;
   private final CommitIndexNotifier commitIndexNotifier = new CommitIndexNotifier(() -> now);
 
-  /** How many of so many entries told of a new commit. */
+  /** How many of these entries carried a new commit index. */
   private int toldOf(long first, int entries) {
     int count = 0;
     long last = first - 1;
@@ -30,7 +30,7 @@ final class CommitIndexNotifierTest {
   }
 
   @Test
-  void commitsThatNobodyWaitsForAreToldSomeAtATime() {
+  void commitsWithoutWaitersAreSentInBatches() {
     assertThat(toldOf(1, 100)).isBetween(9, 12);
   }
 
@@ -42,21 +42,21 @@ final class CommitIndexNotifierTest {
   }
 
   @Test
-  void aFollowerWithWatchersHearsOfACommitWithTheNextEntry() {
+  void aFollowerWithWatchersLearnsOfACommitWithTheNextEntry() {
     commitIndexNotifier.answered(true);
 
     assertThat(toldOf(1, 100)).isEqualTo(100);
   }
 
   @Test
-  void whileSomebodyReadsAtAFollowerItHearsOfACommitWithTheNextEntry() {
+  void aFollowerWithReadersLearnsOfACommitWithTheNextEntry() {
     commitIndexNotifier.ask();
 
     assertThat(toldOf(1, 90)).isEqualTo(90);
   }
 
   @Test
-  void theLastCommitOfABusyWriterIsToldThoughNoEntryFollows() {
+  void theLastCommitOfABusyWriterIsReportedThoughNoEntryFollows() {
     var _ = toldOf(1, 100);
 
     pass(21);
@@ -67,7 +67,7 @@ final class CommitIndexNotifierTest {
   }
 
   @Test
-  void aWatcherOfTwoQuickWritesHearsOfTheSecondAtOnce() {
+  void aWatcherOfTwoQuickWritesLearnsOfTheSecondAtOnce() {
     commitIndexNotifier.answered(true);
     var _ = toldOf(1, 2);
 
@@ -77,7 +77,7 @@ final class CommitIndexNotifierTest {
   }
 
   @Test
-  void whoWritesNowAndThenIsNotMadeToWait() {
+  void anOccasionalWriterIsNotDelayed() {
     var _ = commitIndexNotifier.next(1, entryBytes);
     pass(500);
     var _ = commitIndexNotifier.next(1, entryBytes);

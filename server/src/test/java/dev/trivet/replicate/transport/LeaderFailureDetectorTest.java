@@ -26,7 +26,7 @@ final class LeaderFailureDetectorTest {
   @TempDir Path folder;
 
   @Test
-  void aRefusedConnectionIsRecognizedInAnyLanguage() {
+  void aRejectedConnectionIsRecognizedInAnyLanguage() {
     assertThat(LeaderFailureDetector.isRefusal(new ConnectException("Verbindungsaufbau abgelehnt")))
         .isTrue();
     assertThat(LeaderFailureDetector.isRefusal(new SocketException("Network is unreachable")))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** Who takes the key of a place away that several calls wanted. */
+/** Which call deletes the key of a queue entry that several calls share. */
 final class ClaimsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("lock/1f");
 
@@ -15,7 +15,7 @@ final class ClaimsTest {
   void theLastOfTheCallsThatWereGivenUpTakesThePlaceAway() {
     claims.begin(KEY);
     claims.begin(KEY);
-    // The answers are looked at in any order.
+    // The responses are processed in any order.
     claims.put(KEY, 7, 5);
     claims.put(KEY, 5, 0);
 
@@ -28,7 +28,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void aPlaceOfWhichOneCallToldStaysWhenAnotherIsGivenUp() {
+  void anEntryThatOneCallReturnedStaysWhenAnotherIsCancelled() {
     claims.begin(KEY);
     claims.begin(KEY);
     claims.put(KEY, 5, 0);
@@ -38,7 +38,10 @@ final class ClaimsTest {
     assertThat(claims.end(KEY, 0)).isZero();
   }
 
-  /** Nobody here knows whether that call, maybe at another node, waits still, or what it told. */
+  /**
+   * This node cannot know whether that call, possibly on another node, is still waiting, or what it
+   * returned.
+   */
   @Test
   void aPlaceThatAnotherCallHasPutBeforeStays() {
     claims.begin(KEY);
@@ -48,7 +51,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void whoComesAndGoesWhileAPlaceIsTakenAwayLeavesNoneBehind() {
+  void aCallThatComesAndGoesDuringARemovalLeavesNoEntry() {
     claims.begin(KEY);
     claims.put(KEY, 5, 0);
     long abandoned = claims.end(KEY, 0);
@@ -65,7 +68,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void aPlaceThatIsTakenAnewIsNotTheOneThatWasHeld() {
+  void aRecreatedEntryIsNotTheOneThatWasHeld() {
     claims.begin(KEY);
     claims.begin(KEY);
     claims.put(KEY, 5, 0);

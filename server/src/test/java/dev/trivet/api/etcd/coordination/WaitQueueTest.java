@@ -102,7 +102,7 @@ final class WaitQueueTest {
 
   /** The next leader has the place in its log, and the caller does not know of it. */
   @Test
-  void aPlaceGoesWithItsCallThoughTheAnswerThatItWasTakenIsLostWithTheLeader() {
+  void anEntryIsRemovedWithItsCallEvenIfItsCreationWasNeverAcknowledged() {
     long lease = grant();
     log.lostAnswers.set(1);
 
@@ -141,7 +141,7 @@ final class WaitQueueTest {
     /** So many of the next commands. */
     private final AtomicInteger losses = new AtomicInteger();
 
-    /** So many of the next commands are done, and nobody is told. */
+    /** This many of the next commands are applied, but their responses are lost. */
     private final AtomicInteger lostAnswers = new AtomicInteger();
 
     LosingLog(Replica replica) {

@@ -73,7 +73,7 @@ final class CrossOriginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a.example", "http://a.example/", "http://a.example,b", "http://"})
-  void whatNoBrowserWouldCallAnOriginIsRefused(String list) {
+  void aMalformedOriginIsRejected(String list) {
     assertThatThrownBy(() -> CrossOrigin.parse(list))
         .hasMessageEndingWith("is not an origin; expected * or SCHEME://HOST[:PORT]");
   }

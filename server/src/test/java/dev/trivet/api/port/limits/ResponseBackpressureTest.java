@@ -45,18 +45,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that do not read what they asked for. */
+/** Clients that do not read their responses. */
 @Timeout(60)
 final class ResponseBackpressureTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  /** More than HTTP/2's windows let a server send to who does not read. */
+  /** More than HTTP/2 flow control lets a server send to a client that does not read. */
   private static final int ANSWER_BYTES = 3 << 20;
 
   private static final int LIMIT_BYTES = 10 << 20;
   private static final ByteString LARGE = ByteString.copyFrom(new byte[ANSWER_BYTES]);
 
-  /** More than the system takes from who sends to somebody that does not read. */
+  /** More than the kernel buffers for a client that does not read. */
   private static final ByteString HUGE = ByteString.copyFrom(new byte[2 * LIMIT_BYTES - 1]);
 
   private final AtomicInteger served = new AtomicInteger();
@@ -72,7 +72,7 @@ final class ResponseBackpressureTest {
           new ResponseBackpressure(
               LIMIT_BYTES, 2 * LIMIT_BYTES, Set.of(KVGrpc.getRangeMethod().getFullMethodName())));
 
-  /** Answers everything with many bytes; a range with as many times as many as its limit says. */
+  /** Returns a large response to every call. A range's limit multiplies the size. */
   private final class LargeAnswers extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
@@ -105,7 +105,7 @@ final class ResponseBackpressureTest {
   }
 
   @Test
-  void whoDoesNotReadIsRefusedFurtherAnswersAndServedAgainWhenItReads() {
+  void aClientThatDoesNotReadIsRejectedUntilItReadsAgain() {
     ManagedChannel lazy = channel();
     List<Pending> calls = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
@@ -132,7 +132,7 @@ final class ResponseBackpressureTest {
   }
 
   @Test
-  void whoIsSentOneAnswerBeyondTheLimitHasItsOtherCallsServedMeanwhile() {
+  void oneResponseBeyondTheLimitDoesNotBlockTheClientsOtherCalls() {
     ManagedChannel channel = channel();
     RangeRequest request = RangeRequest.newBuilder().setLimit(5).build();
     assertThat(request.getLimit() * ANSWER_BYTES).isGreaterThan(LIMIT_BYTES);
@@ -149,7 +149,7 @@ final class ResponseBackpressureTest {
   }
 
   @Test
-  void whoLeavesWithoutReadingLeavesNothingBehind() {
+  void aDisconnectReleasesTheUnreadResponses() {
     for (int round = 0; round < 4; round++) {
       ManagedChannel lazy = channel();
       List<Pending> calls = new ArrayList<>();
@@ -173,7 +173,7 @@ final class ResponseBackpressureTest {
   }
 
   @Test
-  void whoReadsAnHttpAnswerIsRefusedWhileOneThatNobodyReadsWaits() throws Exception {
+  void anHttpResponseIsRejectedWhileAnUnreadOneUsesTheBudget() throws Exception {
     URI large = URI.create("http://127.0.0.1:" + port.port() + "/large");
     try (HttpClient http = HttpClient.newHttpClient()) {
       HttpRequest request = HttpRequest.newBuilder(large).build();
@@ -193,7 +193,7 @@ final class ResponseBackpressureTest {
   }
 
   @Test
-  void aWriteWhoseAnswerCannotWaitMayHaveBeenApplied() {
+  void aWriteWhoseResponseCannotWaitMayHaveBeenApplied() {
     ManagedChannel lazy = channel();
     List<Pending> reads = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -219,7 +219,7 @@ final class ResponseBackpressureTest {
     return channel;
   }
 
-  /** A call whose answer nobody has asked for. */
+  /** A call whose response is not read. */
   private static final class Pending {
     final AtomicReference<@Nullable Status> end = new AtomicReference<>();
     private final ClientCall<?, ?> call;

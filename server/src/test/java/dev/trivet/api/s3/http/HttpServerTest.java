@@ -37,7 +37,7 @@ final class HttpServerTest {
   }
 
   @Test
-  void pipelinedRequestsAreAnsweredInOrderEvenAfterAHalfClose() throws IOException {
+  void pipelinedRequestsAreServedInOrderEvenAfterAHalfClose() throws IOException {
     try (RawConnection client =
         new RawConnection(serve(HttpLimits.DEFAULT, HttpServerTest::echo))) {
       client
