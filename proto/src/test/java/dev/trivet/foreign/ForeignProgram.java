@@ -45,6 +45,7 @@ public enum ForeignProgram {
   SETPRIV("setpriv", "util-linux"),
   SQLITE("sqlite3", "sqlite3"),
   TOFU("tofu", "opentofu", Source.CONDA_FORGE),
+  JAVA_21("java21", "openjdk=21", Source.CONDA_FORGE),
   TRAEFIK("traefik", "traefik", Source.CONDA_FORGE);
 
   private static final List<Path> FOLDERS =
