@@ -5,6 +5,7 @@
 # with three replicas, because each node has its own name and disk.
 # Ports are published in host mode, bypassing the routing mesh, so containers, servers and mounts all use the same addresses.
 # Swarm configs and secrets are immutable: a new one needs a new name, and all services that use it restart at once.
+# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
 version: "3.8"
 
 x-node: &node

@@ -8,7 +8,7 @@
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
 home=$(cd "$here/../.." && pwd)
 work=$(mktemp -d /tmp/trivet-swarm-run.XXXXXX)
-image=trivet:0.1
+image=trivet:$("$home/deploy/version")
 manager=1 # a server that is up
 cleanup=:
 export LAB_DIR=${LAB_DIR:-/var/tmp/trivet-swarm} LAB_NAME=${LAB_NAME:-trs} LAB_NET=${LAB_NET:-10.77.0} LAB_NODES=${LAB_NODES:-3}

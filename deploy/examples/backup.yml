@@ -7,6 +7,7 @@
 #   export TRIVET_REPO=s3://backups/production TRIVET_REPO_ENDPOINT=https://s3.example.com
 #   docker stack deploy -c deploy/examples/backup.yml trivet-backup
 # For a cluster without TLS, remove TRIVET_CACERT and the secret "authority".
+# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
 version: "3.8"
 
 services:

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * @param reference what services run
  */
 record Image(String name, String reference) {
-  private static final String DEFAULT = "trivet:0.1";
+  /** The default of releases 0.1.0 and 0.2.0, and of the stack files. */
+  private static final String LEGACY_DEFAULT = "trivet:0.1";
 
   /**
    * Swarm pulls a tag before every start. No such port exists, so that fails without a connection.
@@ -92,10 +93,20 @@ record Image(String name, String reference) {
           return own.json().text("Config", "Image");
         }
       }
-      return DEFAULT;
+      return defaultOn(daemon);
     } catch (IOException _) {
-      return DEFAULT; // Not Linux, so not a container.
+      return defaultOn(daemon); // Not Linux, so not a container.
     }
+  }
+
+  /** The image of this program's version, unless the daemon has only the legacy default. */
+  private static String defaultOn(Daemon daemon) {
+    String version = Image.class.getPackage().getImplementationVersion();
+    if (version == null) {
+      return LEGACY_DEFAULT; // Not running from a jar.
+    }
+    String current = "trivet:" + version;
+    return !daemon.hasImage(current) && daemon.hasImage(LEGACY_DEFAULT) ? LEGACY_DEFAULT : current;
   }
 
   private static String idOf(Daemon daemon, String name) {
