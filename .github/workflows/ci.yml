@@ -1,0 +1,70 @@
+# Runs .ci/run for every change. For a tag vVERSION, it then builds the release and attaches it to a draft.
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      # The tests mount FUSE and start Docker daemons, whose data cannot be on the container's overlay file system.
+      options: --privileged --init --volume /tmp --volume /var/tmp
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git libc6-dev procps
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25", cache: maven}
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
+
+  build:
+    if: github.ref_type == 'tag'
+    needs: test
+    strategy:
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, parts: portable archive image}
+          - {runner: ubuntu-24.04-arm, parts: archive image}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - name: Check that the tag names the pom's version
+        run: test "$GITHUB_REF_NAME" = "v$(deploy/version)"
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - run: sudo apt-get update -q && sudo apt-get install -y -q mmdebstrap debian-archive-keyring
+      # As root, because Ubuntu restricts the user namespaces that mmdebstrap would need.
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" deploy/release target/release ${{ matrix.parts }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.runner }}
+          path: target/release
+          if-no-files-found: error
+
+  draft:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v5
+        with: {path: target/release, merge-multiple: true}
+      - run: deploy/release target/release checksums
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See docs/how-to/upgrade.md." target/release/*
+        env:
+          GH_TOKEN: ${{ github.token }}
