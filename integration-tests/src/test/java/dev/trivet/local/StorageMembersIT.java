@@ -24,16 +24,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The membership rules of a cluster with a layout. */
+/** The membership rules of a cluster with a layout, and its backups. */
 @Tag("long")
 final class StorageMembersIT {
   private static final List<String> FLAGS =
       List.of("-XX:TieredStopAtLevel=1", "-Dtrivet.layout.fenceGraceMillis=500");
   private static final int BLOBS = 30;
+
+  /** Enough for two extents. */
+  private static final int FILES = 100;
 
   @Test
   void membersAreAddedDrainedReplacedAndHealed(@TempDir Path directory) throws Exception {
@@ -51,19 +57,24 @@ final class StorageMembersIT {
 
       add(client.cluster(), "n4");
       Cluster cluster = atFourth.cluster();
+      importVolume(initial.endpoints().getFirst(), directory);
       awaitRest(cluster, "n1 n2 n3", 192, 192, 192, 192);
       assertThatThrownBy(() -> cluster.promote("n4")).hasMessageContaining("stays a learner");
       assertThatThrownBy(() -> cluster.remove("n4")).hasMessageContaining("cluster drain n4");
       assertThat(putOverHttp(all.endpoints().get(3))).isEqualTo(200);
 
+      run(all.endpoints().get(3), "backup create --repo " + directory.resolve("repo"));
       drainTheLeaderAndCancel(cluster);
       replaceUnderALeaderThatItDoesNotList(cluster, initial);
       healAndReturn(atFourth, initial);
 
-      for (int i = 0; i < BLOBS; i++) {
-        ByteArrayOutputStream read = new ByteArrayOutputStream();
-        var _ = atFourth.blobs().get("data", "k" + i, read);
-        assertThat(read.toByteArray()).isEqualTo(content(i));
+      restoreAndExport(all.endpoints().get(3), directory);
+      for (String bucket : List.of("data", "restored")) {
+        for (int i = 0; i < BLOBS; i++) {
+          ByteArrayOutputStream read = new ByteArrayOutputStream();
+          var _ = atFourth.blobs().get(bucket, "k" + i, read);
+          assertThat(read.toByteArray()).isEqualTo(content(i));
+        }
       }
       assertThat(all.nodes()).allMatch(NodeProcess::isRunning);
     }
@@ -99,6 +110,47 @@ final class StorageMembersIT {
     awaitRest(client.cluster(), "n1 n3 n4", 256, 0, 256, 256);
     initial.start(node);
     awaitRest(client.cluster(), "n1 n3 n4", 192, 192, 192, 192);
+  }
+
+  private static void importVolume(String endpoint, Path directory) throws IOException {
+    Path archive = directory.resolve("imported.tar");
+    try (TarArchiveOutputStream out = new TarArchiveOutputStream(Files.newOutputStream(archive))) {
+      for (int i = 0; i < FILES; i++) {
+        byte[] bytes = content(i);
+        TarArchiveEntry entry = new TarArchiveEntry(Integer.toString(i));
+        entry.setSize(bytes.length);
+        out.putArchiveEntry(entry);
+        out.write(bytes);
+        out.closeArchiveEntry();
+      }
+    }
+    run(endpoint, "volume import files " + archive);
+  }
+
+  private static void restoreAndExport(String endpoint, Path directory) throws IOException {
+    String restore = "backup restore --as restored --repo " + directory.resolve("repo");
+    run(endpoint, restore + " --bucket data");
+    run(endpoint, restore + " --volume files");
+    for (String volume : List.of("files", "restored")) {
+      Path archive = directory.resolve(volume + ".tar");
+      run(endpoint, "volume export " + volume + " " + archive);
+      int files = 0;
+      try (TarArchiveInputStream in = new TarArchiveInputStream(Files.newInputStream(archive))) {
+        for (TarArchiveEntry entry; (entry = in.getNextEntry()) != null; ) {
+          if (!entry.isDirectory()) {
+            int seed = Integer.parseInt(entry.getName().substring("./".length()));
+            assertThat(in.readAllBytes()).isEqualTo(content(seed));
+            files++;
+          }
+        }
+      }
+      assertThat(files).isEqualTo(FILES);
+    }
+  }
+
+  private static void run(String endpoint, String command) {
+    CommandRun run = CommandRun.of((command + " --endpoints " + endpoint).split(" ", -1));
+    assertThat(run.code()).as("%s: %s", command, run.err()).isZero();
   }
 
   private static void add(Cluster cluster, String name) {

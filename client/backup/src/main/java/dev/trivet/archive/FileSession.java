@@ -72,19 +72,22 @@ public final class FileSession implements AutoCloseable {
    * @param purpose shown as the volume's holder
    */
   public static FileSession open(TrivetClient client, String volume, String purpose) {
+    return open(client.channel(), volume, purpose);
+  }
+
+  static FileSession open(Channel channel, String volume, String purpose) {
     String holder = purpose + ", process " + ProcessHandle.current().pid();
     OpenSessionRequest request = SessionGrant.request(volume, holder, TTL).build();
     SessionGrant grant;
     try {
-      grant =
-          SessionGrant.open(client.channel(), request, SessionRetries.PATIENCE, System::nanoTime);
+      grant = SessionGrant.open(channel, request, SessionRetries.PATIENCE, System::nanoTime);
     } catch (TrivetException e) {
       // No file has changed, and a session that was opened nonetheless expires.
       throw e.code().effect() == Effect.UNKNOWN
           ? ErrorCode.UNREACHABLE.exception("no node responded: " + e.getMessage(), e)
           : e;
     }
-    FileSession files = new FileSession(client.channel(), grant);
+    FileSession files = new FileSession(channel, grant);
     files.session.start();
     return files;
   }

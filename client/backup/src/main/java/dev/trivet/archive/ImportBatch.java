@@ -1,6 +1,8 @@
 package dev.trivet.archive;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.ReserveInodes;
@@ -20,6 +22,7 @@ public final class ImportBatch {
   private static final int MAX_INLINE_BYTES = 64 << 10;
   private static final int EXTENT_BYTES = 8 << 20;
   private static final int RESERVED_INODES = 16_384;
+  private static final int MAX_UPLOAD_ATTEMPTS = 5;
 
   /** Supplies a file's bytes in order. */
   private interface Source {
@@ -117,6 +120,24 @@ public final class ImportBatch {
       return;
     }
     ByteString bytes = ByteString.copyFrom(data, 0, dataBytes);
+    for (int attempt = 1; ; attempt++) {
+      try {
+        commit(bytes);
+        break;
+      } catch (TrivetException e) {
+        // A layout change may fence an upload before its commit. Nothing was applied then.
+        if (e.code() != ErrorCode.UPLOAD_EXPIRED || attempt == MAX_UPLOAD_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+    operations.clear();
+    directoryTimes.clear();
+    dataBytes = 0;
+    operationBytes = 0;
+  }
+
+  private void commit(ByteString bytes) {
     WriteExtentResponse upload = dataBytes > MAX_INLINE_BYTES ? session.upload(bytes) : null;
     List<Operation> command = new ArrayList<>();
     int at = 0;
@@ -145,9 +166,5 @@ public final class ImportBatch {
                         SetAttributes.newBuilder().setInode(directory).setModifyTimeNanos(nanos))
                     .build()));
     var _ = session.mutate(command, upload == null ? 0 : upload.getUploadBeganMillis());
-    operations.clear();
-    directoryTimes.clear();
-    dataBytes = 0;
-    operationBytes = 0;
   }
 }

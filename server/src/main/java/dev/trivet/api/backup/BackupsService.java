@@ -33,6 +33,7 @@ import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.backup.content.BackupExport;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
@@ -153,8 +154,13 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     if (!source.getExtent().getId().isEmpty() || sizeBytes <= 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("extents are added by WriteExtent");
     }
-    ExtentId id = new ExtentId(random.nextLong(), random.nextLong());
     try (ReadView view = store.view()) {
+      // A layout rejects a new id that does not carry a current epoch.
+      Layout layout = Layout.in(view);
+      ExtentId id = new ExtentId(random.nextLong(), random.nextLong());
+      if (layout != null) {
+        id = layout.newId(id.partition(), id.high(), id.low());
+      }
       return AddExtent.newBuilder()
           .setSourceId(extentId(source.getSourceId()).toByteString())
           .setExtent(ExtentSize.newBuilder().setId(id.toByteString()).setSizeBytes(sizeBytes))
