@@ -42,14 +42,12 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.DescribeSession;
-import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.MutateResult;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.RenewSession;
-import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -61,7 +59,6 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
-import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
@@ -135,7 +132,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     if (request.hasDriverMountOptions()) {
       create.setDriverMountOptions(request.getDriverMountOptions());
     }
-    propose(observer, Command.newBuilder().setCreateVolume(create), VolumesService::volume);
+    propose(observer, Command.newBuilder().setCreateVolume(create), VolumeDescriptions::response);
   }
 
   @Override
@@ -145,7 +142,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void updateVolume(UpdateVolume request, StreamObserver<VolumeResponse> observer) {
-    propose(observer, Command.newBuilder().setUpdateVolume(request), VolumesService::volume);
+    propose(observer, Command.newBuilder().setUpdateVolume(request), VolumeDescriptions::response);
   }
 
   @Override
@@ -181,7 +178,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void undeleteVolume(UndeleteVolume request, StreamObserver<VolumeResponse> observer) {
-    propose(observer, Command.newBuilder().setUndeleteVolume(request), VolumesService::volume);
+    propose(
+        observer, Command.newBuilder().setUndeleteVolume(request), VolumeDescriptions::response);
   }
 
   @Override
@@ -197,7 +195,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
         view -> {
           VolumeRecord volume = ReadableFiles.volume(authInterceptor.caller(), view, request);
           return VolumeResponse.newBuilder()
-              .setVolume(describe(view, volume))
+              .setVolume(VolumeDescriptions.describe(view, volume))
               .setSpace(space.space())
               .build();
         });
@@ -215,41 +213,11 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
           for (VolumeRecord volume :
               request.getTrash() ? Trash.volumes(view) : VolumeQueries.volumes(view)) {
             if (access.mayRead(volume)) {
-              list.addVolumes(describe(view, volume));
+              list.addVolumes(VolumeDescriptions.describe(view, volume));
             }
           }
           return list.build();
         });
-  }
-
-  private static VolumeRecord describe(Rows rows, VolumeRecord volume) {
-    VolumeRecord.Builder described = volume.toBuilder();
-    List<SessionRecord> mounts = VolumeQueries.mounts(rows, volume);
-    mounts.forEach(each -> described.addHolders(each.getHolder()));
-    List<MountDescription> descriptions = mounts.stream().map(VolumesService::describe).toList();
-    if (!descriptions.stream().allMatch(MountDescription.getDefaultInstance()::equals)) {
-      described.addAllMounts(descriptions);
-    }
-    if (described.getHoldersCount() > 0) {
-      described.setMountedBy(described.getHolders(0));
-    }
-    return withoutSessionId(described.build());
-  }
-
-  private static MountDescription describe(SessionRecord session) {
-    return MountDescription.newBuilder()
-        .addAllWorkloads(session.getWorkloadsList())
-        .setLapsedMillis(session.getLease().getLapsedMillis())
-        .build();
-  }
-
-  private static VolumeResponse volume(Outcome outcome) {
-    return VolumeResponse.newBuilder().setVolume(withoutSessionId(outcome.getVolume())).build();
-  }
-
-  /** Clients learn whether a volume is mounted, but not the id with which it can be written. */
-  private static VolumeRecord withoutSessionId(VolumeRecord volume) {
-    return volume.getSessionId() == 0 ? volume : volume.toBuilder().setSessionId(1).build();
   }
 
   @Override
