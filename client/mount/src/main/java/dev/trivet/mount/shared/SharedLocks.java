@@ -80,6 +80,8 @@ public final class SharedLocks {
   /** By inode; the lists are never changed. */
   private final Map<Long, List<HeldLock>> held = new ConcurrentHashMap<>();
 
+  private final SqliteGuard sqlite = new SqliteGuard(held.values());
+
   /** A file's mark changes under its stripe's lock. */
   private final ClosingMarks marks = new ClosingMarks();
 
@@ -111,7 +113,11 @@ public final class SharedLocks {
             return local;
           }
           MountUpdateResult result = send(update(inode, List.of(wanted)).setIsTest(true));
-          return result.hasConflict() ? new HeldLock(0, 0, 0, result.getConflict()) : null;
+          if (!result.hasConflict()) {
+            return null;
+          }
+          sqlite.conflicted(inode, wanted);
+          return new HeldLock(0, 0, 0, result.getConflict());
         });
   }
 
@@ -404,10 +410,13 @@ public final class SharedLocks {
     return stripes.get(Math.floorMod(inode, STRIPES));
   }
 
-  private static LockUpdate.Builder update(long inode, List<HeldLock> locks) {
-    return LockUpdate.newBuilder()
-        .setInode(inode)
-        .addAllRanges(locks.stream().map(HeldLock::range).distinct().toList());
+  private LockUpdate.Builder update(long inode, List<HeldLock> locks) {
+    Stream<LockRange> ranges = locks.stream().map(HeldLock::range);
+    if (sqlite.hasConnection(locks)) {
+      // First, so that F_GETLK on another mount reports it.
+      ranges = Stream.concat(Stream.of(SqliteGuard.EXCLUSIVE), ranges);
+    }
+    return LockUpdate.newBuilder().setInode(inode).addAllRanges(ranges.distinct().toList());
   }
 
   private MountUpdateResult send(LockUpdate.Builder update) {
