@@ -5,6 +5,7 @@ import mmap
 import os
 import resource
 import signal
+import sqlite3
 import struct
 import sys
 import threading
@@ -447,6 +448,52 @@ def handover():
         put(f"{B}/log", b"b", "ab")
         ask("unmount")
     same((get(f"{A}/log"), os.pread(gone, 9, 0)), (b"abab", b"gg"))
+
+
+def new_trees():
+    # Each is one way for another mount to see a new tree for the first time.
+    for i, look in enumerate([os.stat, os.listdir, lambda path: os.listdir(B), lambda path: os.path.exists(f"{path}/sub/late")]):
+        os.makedirs(f"{A}/{i}/sub")
+        file = os.open(f"{A}/{i}/sub/file", os.O_WRONLY | os.O_CREAT)
+        os.utime(file, (1, 1))
+        os.write(file, b"old")
+        assert os.fstat(file).st_mtime > 1, "a write did not change the time"
+        os.utime(file, (2, 3))
+        os.fchown(file, 4, 5)
+        os.fchmod(file, 0o4751)
+        buffered = os.fstat(file)
+        os.close(file)
+        look(f"{B}/{i}")
+        put(f"{A}/{i}/sub/late", b"")
+        for found in buffered, os.stat(f"{B}/{i}/sub/file"):
+            same((found.st_mtime, found.st_uid, found.st_gid, found.st_mode, found.st_size), (3, 4, 5, 0o104751, 3))
+        same(get(f"{B}/{i}/sub/late"), b"")
+        same(get(f"{B}/{i}/sub/file"), b"old")
+        put(f"{A}/{i}/sub/file", b"new")
+        same(get(f"{B}/{i}/sub/file"), b"new")
+        put(f"{B}/{i}/sub/theirs", b"1")
+        same(get(f"{A}/{i}/sub/theirs"), b"1")
+        # No directory is private for a second after another mount has read one.
+        time.sleep(1)
+
+
+def sqlite_wal():
+    def connect(mount):
+        return sqlite3.connect(f"{mount}/db", timeout=0, isolation_level=None)
+
+    first, neighbor, second = connect(A), connect(A), connect(B)
+    first.executescript("pragma journal_mode=wal; create table t(x); insert into t values (1)")
+    neighbor.execute("insert into t values (2)")
+    try:
+        second.execute("insert into t values (0)")
+    except sqlite3.OperationalError:
+        second.close()
+    else:
+        raise AssertionError("two mounts use one database in WAL mode")
+    first.execute("insert into t values (3)")
+    first.close()
+    neighbor.close()
+    same(connect(B).execute("select x from t").fetchall(), [(1,), (2,), (3,)])
 
 
 def killed():

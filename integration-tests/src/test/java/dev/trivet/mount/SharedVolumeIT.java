@@ -86,6 +86,8 @@ final class SharedVolumeIT {
         "locked_size",
         "locked_content",
         "flock_after_close",
+        "new_trees",
+        "sqlite_wal",
         "largest_appends"
       })
   void aGuaranteeHoldsAcrossThreeMounts(String name) throws Exception {

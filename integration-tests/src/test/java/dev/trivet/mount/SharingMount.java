@@ -36,6 +36,10 @@ final class SharingMount implements AutoCloseable {
 
   final FaultyChannel channel;
   final SharedMount shared;
+
+  /** Where the methods that take a name look. */
+  volatile long directory = ROOT;
+
   private final InProcessNode node;
   final VolumeSession session;
   private final AtomicLong skippedNanos = new AtomicLong();
@@ -91,15 +95,21 @@ final class SharingMount implements AutoCloseable {
         .build();
   }
 
-  /** Creates or truncates a file in the root directory, and leaves it open. */
+  /** Creates or truncates a file, and leaves it open. */
   long create(String name, boolean isExclusive) {
     OpenFlags flags = new OpenFlags(O_RDWR | O_TRUNC | (isExclusive ? O_EXCL : 0));
-    Attributes file = call(files -> files.create(node(name, FileTypes.REGULAR), flags));
+    MakeNode make = node(name, FileTypes.REGULAR).toBuilder().setParent(directory).build();
+    Attributes file = call(files -> files.create(make, flags));
     if (file.getSizeBytes() > 0) {
       SetAttributes.Builder empty = SetAttributes.newBuilder().setInode(file.getInode());
       run(files -> files.setAttributes(empty.setSizeBytes(0).build()));
     }
     return file.getInode();
+  }
+
+  /** Creates a directory in the root, and works there from now on. */
+  void enterNew(String name) {
+    directory = call(files -> files.make(node(name, FileTypes.DIRECTORY))).getInode();
   }
 
   void put(String name, byte[] content) {
@@ -109,7 +119,7 @@ final class SharingMount implements AutoCloseable {
   }
 
   @Nullable Attributes lookup(String name) {
-    return this.<@Nullable Attributes>call(files -> files.lookup(ROOT, TestMount.name(name)));
+    return this.<@Nullable Attributes>call(files -> files.lookup(directory, TestMount.name(name)));
   }
 
   long open(String name) {
@@ -155,7 +165,7 @@ final class SharingMount implements AutoCloseable {
     List<String> names = new ArrayList<>();
     while (true) {
       ByteString after = TestMount.name(names.isEmpty() ? "" : names.getLast());
-      List<DirectoryName> page = call(files -> files.list(ROOT, after));
+      List<DirectoryName> page = call(files -> files.list(directory, after));
       if (page.isEmpty()) {
         return names;
       }

@@ -99,6 +99,8 @@ final class SharingProgram implements AutoCloseable {
   private final List<Handle> handles = new ArrayList<>();
   private final SortedMap<String, File> files = new TreeMap<>();
   private long owners;
+  private long directory = ROOT;
+  private int directories;
 
   /**
    * @param bug changes the responses that the mounts get
@@ -133,6 +135,8 @@ final class SharingProgram implements AutoCloseable {
       default -> {
         if (choice < 30) {
           leaveAlone(mount);
+        } else {
+          moveToNewDirectory(mount);
         }
       }
     }
@@ -143,7 +147,7 @@ final class SharingProgram implements AutoCloseable {
   void finish() {
     List.copyOf(handles).forEach(this::close);
     mounts.forEach(this::check);
-    long inodes = 1 + files.values().stream().distinct().count();
+    long inodes = 1 + directories + files.values().stream().distinct().count();
     node.expireUntil(() -> node.client().volumes().get(volume).getInodeCount() == inodes);
   }
 
@@ -162,6 +166,7 @@ final class SharingProgram implements AutoCloseable {
         VolumeSession.request(volume, "test", SharingMount.TIME_TO_LIVE);
     request.getLeaseBuilder().setMillis(LEASE.toMillis());
     mounts.add(new SharingMount(node, request, channel, random.nextInt(4) == 0 ? 2000 : 1 << 20));
+    mounts.getLast().directory = directory;
   }
 
   private static @Nullable ErrorCode delay(boolean isDelayed) {
@@ -192,7 +197,7 @@ final class SharingProgram implements AutoCloseable {
   }
 
   private void rename(SharingMount mount, String from, String to) {
-    Rename.Builder rename = Rename.newBuilder().setOldParent(ROOT).setNewParent(ROOT);
+    Rename.Builder rename = Rename.newBuilder().setOldParent(directory).setNewParent(directory);
     rename.setOldName(name(from)).setNewName(name(to));
     File moved = files.get(from);
     assertThat(errno(() -> mount.run(each -> each.rename(rename.build()))))
@@ -202,18 +207,37 @@ final class SharingProgram implements AutoCloseable {
     }
   }
 
+  /** The directory and its new files are private until another mount uses them. */
+  private void moveToNewDirectory(SharingMount mount) {
+    mount.enterNew("directory-" + ++directories);
+    for (String each : files.keySet()) {
+      Rename.Builder rename = Rename.newBuilder().setOldParent(directory).setOldName(name(each));
+      rename.setNewParent(mount.directory).setNewName(name(each));
+      mount.run(system -> system.rename(rename.build()));
+    }
+    directory = mount.directory;
+    mounts.forEach(each -> each.directory = directory);
+    String name = pick(NAMES);
+    unlink(mount, name);
+    put(mount, name);
+  }
+
   private void link(SharingMount mount, String from, String to) {
     Attributes found = mount.lookup(from);
     if (found != null) {
       Link link =
-          Link.newBuilder().setInode(found.getInode()).setParent(ROOT).setName(name(to)).build();
+          Link.newBuilder()
+              .setInode(found.getInode())
+              .setParent(directory)
+              .setName(name(to))
+              .build();
       assertThat(errno(() -> mount.run(each -> each.link(link))))
           .isEqualTo(files.putIfAbsent(to, files.get(from)) == null ? 0 : Errno.EEXIST);
     }
   }
 
   private void unlink(SharingMount mount, String name) {
-    assertThat(errno(() -> mount.run(each -> each.unlink(ROOT, name(name)))))
+    assertThat(errno(() -> mount.run(each -> each.unlink(directory, name(name)))))
         .isEqualTo(files.remove(name) == null ? Errno.ENOENT : 0);
   }
 
@@ -326,6 +350,8 @@ final class SharingProgram implements AutoCloseable {
       return;
     }
     SharingMount writer = pick(mounts.stream().filter(each -> each != victim).toList());
+    // A writer need not wait for a mount that has never seen the directory.
+    check(victim);
     Function<String, @Nullable ErrorCode> healthy = victim.channel.rejection;
     CompletableFuture<@Nullable ErrorCode> resumed = new CompletableFuture<>();
     victim.channel.rejection =

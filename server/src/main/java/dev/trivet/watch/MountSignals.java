@@ -43,7 +43,8 @@ public final class MountSignals {
     return new Signal(present == null ? fresh : present);
   }
 
-  void changed(long volume) {
+  /** Wakes the requests that wait for this volume. */
+  public void changed(long volume) {
     CountDownLatch latch = slots.getAndSet(Math.floorMod(volume, SLOTS), null);
     if (latch != null) {
       latch.countDown();

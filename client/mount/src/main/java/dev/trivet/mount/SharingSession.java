@@ -60,6 +60,11 @@ final class SharingSession implements SharedSession {
   }
 
   @Override
+  public int featureLevel() {
+    return session.featureLevel();
+  }
+
+  @Override
   public boolean isOver() {
     return session.isOver() || session.hasGivenUp();
   }

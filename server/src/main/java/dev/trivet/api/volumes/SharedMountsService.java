@@ -13,16 +13,22 @@ import dev.trivet.proto.sharing.MountUpdateResult;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
+import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.Committed;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
+import dev.trivet.state.volumes.sharing.PrivateInodes;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.watch.MountSignals;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service with which the mounts of a shared volume follow and acknowledge each other's changes,
@@ -34,6 +40,10 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   /** With the longest names and link targets, about 1 MiB. */
   private static final int PAGE_ENTRIES = 256;
 
+  /** Changes that no mount waits for end a poll when there are this many. */
+  private static final int MAX_DELAYED_CHANGES = 256;
+
+  private final AcknowledgementRelay relay = new AcknowledgementRelay();
   private final CommandLog log;
   private final Store store;
   private final MountSignals signals;
@@ -65,9 +75,13 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   /** Returns false if there were none in time. */
   private boolean awaitNews(FollowChangesRequest request) {
     awaitApplied(request.getKnownIndex());
-    long volume;
+    SessionRecord session;
     try (ReadView view = store.view()) {
-      volume = session(view, request.getSessionId()).getVolumeId();
+      session = session(view, request.getSessionId());
+    }
+    long volume = session.getVolumeId();
+    if (request.hasAcknowledged() && relay.polled(session, request.getAcknowledged())) {
+      signals.changed(volume);
     }
     long end = System.nanoTime() + LONGEST_POLL.toNanos();
     try {
@@ -89,10 +103,21 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   private boolean hasNews(FollowChangesRequest request) {
     try (ReadView view = store.view()) {
       SessionRecord session = VolumeQueries.requireSession(view, request.getSessionId());
-      ChangeFeed.Builder feed = ChangeFeeds.feed(view, session, Long.MAX_VALUE);
-      return feed.getPosition() > request.getAfter()
-          || !feed.getStatus().equals(request.getKnown());
+      ChangeFeeds.requireShared(session);
+      VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
+      return hasDueChanges(mounts, request)
+          || !relay.status(mounts, session).equals(request.getKnown());
     }
+  }
+
+  private static boolean hasDueChanges(VolumeMounts mounts, FollowChangesRequest request) {
+    long unseen = mounts.getPosition() - request.getAfter();
+    return unseen >= (request.hasAcknowledged() ? MAX_DELAYED_CHANGES : 1)
+        || mounts.getMountsList().stream()
+            .anyMatch(
+                other ->
+                    other.getSessionId() != request.getSessionId()
+                        && other.getLastChange() > request.getAfter());
   }
 
   @Override
@@ -102,6 +127,21 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
 
   private ReadSharedResponse read(ReadSharedRequest request) {
     awaitApplied(request.getMinIndex());
+    ReadSharedResponse response = readIfPublic(request);
+    while (response == null) {
+      MountUpdate.Builder publish =
+          MountUpdate.newBuilder().setSessionId(request.getSessionId()).setPublish(true);
+      Committed committed =
+          Calls.await(log.propose(Command.newBuilder().setUpdateMount(publish).build()));
+      var _ = Calls.accepted(committed);
+      awaitApplied(committed.index());
+      response = readIfPublic(request);
+    }
+    return response;
+  }
+
+  /** Null if the response would show another mount's {@link PrivateInodes}. */
+  private @Nullable ReadSharedResponse readIfPublic(ReadSharedRequest request) {
     try (ReadView view = store.view()) {
       SessionRecord session = session(view, request.getSessionId());
       ReadSharedResponse.Builder response =
@@ -114,7 +154,13 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
           throw e;
         }
       }
-      return response.build();
+      List<Long> shown =
+          new ArrayList<>(List.of(request.getInode(), response.getAttributes().getInode()));
+      response.getEntriesList().forEach(entry -> shown.add(entry.getAttributes().getInode()));
+      VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
+      return PrivateInodes.anyHidden(mounts, session.getSessionId(), shown)
+          ? null
+          : response.build();
     }
   }
 
@@ -142,8 +188,11 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
         committed -> Calls.accepted(committed).getMountUpdate());
   }
 
-  private static ChangeFeed feed(ReadView view, SessionRecord session, long after) {
+  private ChangeFeed feed(ReadView view, SessionRecord session, long after) {
+    VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
     return ChangeFeeds.feed(view, session, after)
+        .setStatus(relay.status(mounts, session))
+        .setRelaysAcknowledgements(relay.reachesAll(mounts))
         .setLogIndex(Store.appliedIn(view).index())
         .build();
   }

@@ -76,7 +76,7 @@ public final class FeatureLevel {
       case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;
       case MOVE_SLICES, RECORD_DEAD_BYTES -> EXTENDED_STORAGE;
       case VOLUME_SNAPSHOT -> EXTENDED_STORAGE;
-      case UPDATE_MOUNT -> EXTENDED_STORAGE;
+      case UPDATE_MOUNT -> command.getUpdateMount().getPublish() ? SHORT_LEASES : EXTENDED_STORAGE;
       case DESCRIBE_SESSION -> BOUNDED_COMMANDS;
       case OPEN_SESSION -> command.getOpenSession().getCanShare() ? EXTENDED_STORAGE : 0;
       case DELETE_VOLUME -> command.getDeleteVolume().getPurge() ? STORAGE_CONTROL : 0;
@@ -123,6 +123,9 @@ public final class FeatureLevel {
   }
 
   private static int requiredBy(Operation operation) {
+    if (operation.getMakeNode().getMayBePrivate()) {
+      return SHORT_LEASES;
+    }
     if (operation.getTimeNanos() != 0 || operation.getIsAdmitted()) {
       return EXTENDED_STORAGE;
     }

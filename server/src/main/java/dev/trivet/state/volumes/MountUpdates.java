@@ -11,6 +11,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;
+import dev.trivet.state.volumes.sharing.PrivateInodes;
 import java.util.List;
 
 /**
@@ -31,6 +32,9 @@ public final class MountUpdates {
       }
       MountTable mounts = new MountTable(context, session.getVolumeId());
       acknowledge(mounts, command);
+      if (command.getPublish()) {
+        PrivateInodes.publishFor(mounts, session.getSessionId());
+      }
       MountUpdateResult result =
           command.getRequestCase() == MountUpdate.RequestCase.REQUEST_NOT_SET
               ? MountUpdateResult.getDefaultInstance()
@@ -97,6 +101,8 @@ public final class MountUpdates {
       EntryContext context, SessionRecord session, MountTable mounts, boolean wantsAlone) {
     long id = session.getSessionId();
     Mount.Builder mount = mounts.mount(id);
+    // A process that resumes the mount sends this too, and may be of a version without them.
+    PrivateInodes.publish(mount);
     if (!wantsAlone && mounts.isAlone(id)) {
       mounts.row().clearAloneSessionId();
     } else if (wantsAlone

@@ -46,7 +46,9 @@ final class NameOperations {
       throw ErrorCode.ENTRY_EXISTS.exception();
     }
     long number =
-        operation.getInode() == 0 ? volume.nextNumber() : volume.takeReserved(operation.getInode());
+        operation.getInode() == 0
+            ? volume.numberFor(operation)
+            : volume.takeReserved(operation.getInode());
     Attributes attributes =
         InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos());
     boolean isDirectory = Modes.isDirectory(attributes);

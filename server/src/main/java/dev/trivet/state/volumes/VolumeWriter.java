@@ -6,6 +6,7 @@ import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.Modes;
 import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.log.InodeRecord;
@@ -145,15 +146,23 @@ final class VolumeWriter implements NameRules.Tree {
 
   /** A number that no inode and no content has had. */
   long nextNumber() {
-    long number = volume.getNextInode();
-    volume.setNextInode(number + 1);
-    return number;
+    return takeNumbers(1);
+  }
+
+  private long takeNumbers(int count) {
+    long first = volume.getNextInode();
+    volume.setNextInode(first + count);
+    return first;
+  }
+
+  long numberFor(MakeNode node) {
+    long number = recorder == null ? 0 : recorder.privateNumber(node, this::takeNumbers);
+    return number == 0 ? nextNumber() : number;
   }
 
   /** Replaces the reserved range of inode numbers; returns the first one. */
   long reserve(int count) {
-    long first = volume.getNextInode();
-    volume.setNextInode(first + count);
+    long first = takeNumbers(count);
     volume.setReservedInodesStart(first).setReservedInodesEnd(first + count);
     return first;
   }
@@ -407,12 +416,10 @@ final class VolumeWriter implements NameRules.Tree {
     }
   }
 
-  /** A directory's entries changed. */
   void touchEntries(InodeRecord.Builder directory) {
     directory.getAttributesBuilder().setModifyTimeNanos(nowNanos).setChangeTimeNanos(nowNanos);
   }
 
-  /** An inode's attributes changed. */
   void touchAttributes(InodeRecord.Builder inode) {
     inode.getAttributesBuilder().setChangeTimeNanos(nowNanos);
   }

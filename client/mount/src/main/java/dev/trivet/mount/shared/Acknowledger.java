@@ -14,6 +14,9 @@ final class Acknowledger {
   private static final Duration IDLE = Duration.ofMillis(100);
   private static final Duration LEASE_CHECK = Duration.ofMillis(20);
 
+  /** While polls carry the acknowledgements, the log needs them only for trimming and renewals. */
+  private static final Duration LOG_INTERVAL = Duration.ofMillis(250);
+
   private final SharedSession session;
   private final ChangeFollower follower;
   private final EntryLeases leases;
@@ -26,6 +29,8 @@ final class Acknowledger {
 
   /** Confined to the thread that calls {@link #step}. */
   private long acknowledged;
+
+  private long nextLogNanos = System.nanoTime();
 
   Acknowledger(
       SharedSession session, ChangeFollower follower, EntryLeases leases, FileTable files) {
@@ -55,14 +60,21 @@ final class Acknowledger {
     var _ = sendDue(follower.applied());
   }
 
-  /** Returns whether it has released files, so that more may be due. */
+  /** Returns whether more may be due. */
   private boolean sendDue(long applied) {
+    if (follower.isRelayed() && System.nanoTime() - nextLogNanos < 0) {
+      return false;
+    }
     long position = leases.acknowledgeable(applied);
     List<Long> released = files.takeReleasable(applied, false);
     if (position > acknowledged || !released.isEmpty()) {
       send(position, released);
+      if (released.size() == FileTable.MAX_RELEASED_AT_ONCE) {
+        return true;
+      }
+      nextLogNanos = System.nanoTime() + LOG_INTERVAL.toNanos();
     }
-    return !released.isEmpty();
+    return false;
   }
 
   /** Releases every unlinked file that is not open. No request may be running. */

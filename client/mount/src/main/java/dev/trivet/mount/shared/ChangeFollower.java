@@ -38,6 +38,10 @@ final class ChangeFollower {
   private volatile long lastForeign;
   private volatile MountStatus status = MountStatus.getDefaultInstance();
   private volatile long logIndex;
+  private volatile boolean isRelayed;
+
+  /** The highest that any node has reported. */
+  private long seenByOthers;
 
   ChangeFollower(
       SharedSession session,
@@ -66,15 +70,24 @@ final class ChangeFollower {
     return status;
   }
 
+  /** Whether the acknowledgements in this mount's polls reach all other mounts. */
+  boolean isRelayed() {
+    return isRelayed;
+  }
+
   /**
-   * Polls until the session is over.
+   * Polls until the session is over. Each poll acknowledges the changes before it.
    *
    * @param onNews called after each response
    */
   void follow(Runnable onNews) throws InterruptedException {
     while (!session.isOver()) {
       try {
-        poll();
+        FollowChangesRequest.Builder request = request().setKnown(status).setKnownIndex(logIndex);
+        ChangeFeed feed =
+            fetch(request.setAcknowledged(leases.acknowledgeable(request.getAfter())));
+        isRelayed = feed.getRelaysAcknowledgements();
+        apply(feed);
         onNews.run();
       } catch (TrivetException e) {
         LOG.debug(getMarker("ChangeFollower.poll-failed"), "failed to poll for changes", e);
@@ -111,12 +124,13 @@ final class ChangeFollower {
   }
 
   /** Applies a change of this mount, and caches its results. */
-  void applyOwn(OwnChange own, long index) {
+  void applyOwn(OwnChange own, long index, List<Long> newDirectories) {
     VolumeChange change = own.getChange();
     while (applied < change.getPosition() - 1) {
       poll(index);
     }
     apply(change, index);
+    newDirectories.forEach(each -> cache.putNewDirectory(each, change));
     own.getAttributesList().forEach(each -> cache.putAttributes(each, change.getPosition()));
     for (NameChange name : change.getNamesList()) {
       cache.putName(name.getParent(), name.getName(), name.getInode(), change.getPosition());
@@ -138,11 +152,12 @@ final class ChangeFollower {
       // A new mount skips the changes that were trimmed before it came.
       applied = Math.max(applied, feed.getPosition());
     }
-    if (feed.getLogIndex() > logIndex) {
+    if (feed.getLogIndex() >= logIndex) {
       logIndex = feed.getLogIndex();
       status = feed.getStatus();
-      notifyAll();
     }
+    seenByOthers = Math.max(seenByOthers, feed.getStatus().getSeenByOthers());
+    notifyAll();
   }
 
   /** Each layer is updated before those that are filled from it. */
@@ -159,15 +174,15 @@ final class ChangeFollower {
         pages.changed(inode, () -> files.find(inode) != null);
       }
       lastForeign = change.getPosition();
+      notifyAll();
     }
     applied = change.getPosition();
-    notifyAll();
   }
 
   /** Waits until no other mount can serve what this mount's changes up to a position outdated. */
   synchronized void awaitSeenByOthers(long position) {
     try {
-      while (status.getSeenByOthers() < position) {
+      while (seenByOthers < position) {
         if (session.isOver()) {
           throw ErrorCode.SESSION_EXPIRED.exception();
         }

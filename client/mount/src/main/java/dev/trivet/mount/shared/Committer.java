@@ -7,14 +7,17 @@ import dev.trivet.mount.journal.Journal;
 import dev.trivet.mount.journal.JournalEntry;
 import dev.trivet.mount.journal.JournalTarget;
 import dev.trivet.mount.journal.Payload;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.WriteExtentResponse;
+import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +51,7 @@ final class Committer implements AutoCloseable {
     return now.getEpochSecond() * 1_000_000_000L + now.getNano();
   }
 
-  /** The position of this mount's last change. */
+  /** The position of this mount's last change that the others must acknowledge. */
   long lastPosition() {
     return lastPosition;
   }
@@ -101,18 +104,32 @@ final class Committer implements AutoCloseable {
     journal.close();
   }
 
+  private static List<Long> newDirectories(List<Operation> operations, MutateResponse response) {
+    List<Long> made = new ArrayList<>();
+    for (int i = 0; i < operations.size(); i++) {
+      Attributes result = response.getResults(i).getAttributes();
+      if (operations.get(i).hasMakeNode() && Modes.isDirectory(result)) {
+        made.add(result.getInode());
+      }
+    }
+    return made;
+  }
+
   private final class Target implements JournalTarget {
     @Override
     public List<OperationResult> commit(List<Operation> operations, long uploadBeganMillis) {
       MutateResponse response = session.mutate(operations, uploadBeganMillis);
       try {
-        follower.applyOwn(response.getOwnChange(), response.getLogIndex());
+        follower.applyOwn(
+            response.getOwnChange(), response.getLogIndex(), newDirectories(operations, response));
       } catch (TrivetException e) {
         // The journal must not take this for a rejection.
         session.fence(e);
         throw ErrorCode.SESSION_EXPIRED.exception("the mount is fenced", e);
       }
-      lastPosition = response.getOwnChange().getChange().getPosition();
+      if (!response.getOwnChange().getIsPrivate()) {
+        lastPosition = response.getOwnChange().getChange().getPosition();
+      }
       return response.getResultsList();
     }
 

@@ -5,9 +5,11 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.journal.Payload;
 import dev.trivet.mount.writeback.BufferedFile;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
+import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.Write;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -54,9 +56,20 @@ final class FileData {
     SharedFile file = files.find(inode);
     SharedFile.View view = file == null ? null : file.view(0, 0);
     Attributes stored = metadata.attributes(inode);
-    if (view == null || view.end() == 0) {
+    if (view == null) {
       return stored;
     }
+    Attributes written = view.end() == 0 ? stored : withWrites(stored, view);
+    SetAttributes change = view.attributes();
+    if (change == null) {
+      return written;
+    }
+    Attributes.Builder changed = written.toBuilder();
+    InodeRules.change(changed, change, view.modifyNanos());
+    return changed.build();
+  }
+
+  private static Attributes withWrites(Attributes stored, SharedFile.View view) {
     long size = Math.max(stored.getSizeBytes(), view.end());
     long storedBytes = Math.min(size, stored.getStoredBytes() + view.writtenBytes());
     return stored.toBuilder()

@@ -17,7 +17,7 @@ final class FileTable extends BufferedFiles<SharedFile> {
   /** An open may arrive this long after the lookup of a name that was then removed. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
-  private static final int MAX_RELEASED_AT_ONCE = 256;
+  static final int MAX_RELEASED_AT_ONCE = 256;
 
   /** An attempt that exceeds the quota is repeated for so long after a file was unlinked. */
   private static final Duration RELEASE_TIME = GRACE.multipliedBy(3);

@@ -40,6 +40,9 @@ final class SharedCache {
   private final LruMap<Name, Read<Page>> pages;
   private final LruMap<Long, Read<Xattrs>> xattrs;
 
+  /** For the directories that this mount has created. */
+  private final LruMap<Long, NameFilter> filters;
+
   private final List<LruMap<?, ?>> maps;
   private final Budget.Share share = Budget.CACHES.share();
   private long limitBytes;
@@ -49,8 +52,9 @@ final class SharedCache {
     inodes = new LruMap<>(limitBytes * 4 / 10);
     names = new LruMap<>(limitBytes * 3 / 10);
     pages = new LruMap<>(limitBytes * 2 / 10);
-    xattrs = new LruMap<>(limitBytes / 10);
-    maps = List.of(inodes, names, pages, xattrs);
+    xattrs = new LruMap<>(limitBytes / 20);
+    filters = new LruMap<>(limitBytes / 20);
+    maps = List.of(inodes, names, pages, xattrs, filters);
   }
 
   /** Evicts down to this cache's share of the process's budget, which other mounts may lower. */
@@ -79,6 +83,22 @@ final class SharedCache {
       Name name = new Name(each.getParent(), each.getName());
       lastChanges[slot(name.hashCode())] = change.getPosition();
       names.remove(name);
+      addToFilter(each);
+    }
+  }
+
+  private void addToFilter(NameChange change) {
+    NameFilter filter = filters.get(change.getParent());
+    if (filter != null) {
+      filter.add(change.getName());
+    }
+  }
+
+  synchronized void putNewDirectory(long directory, VolumeChange creation) {
+    if (lastChanges[slot(directory)] <= creation.getPosition()) {
+      filters.put(directory, new NameFilter(), NameFilter.HEAP_BYTES);
+      creation.getNamesList().forEach(this::addToFilter);
+      trim();
     }
   }
 
@@ -101,6 +121,10 @@ final class SharedCache {
 
   /** 0 if the name does not exist; null if that is not known. */
   synchronized @Nullable Long inode(long parent, ByteString name) {
+    NameFilter filter = filters.get(parent);
+    if (filter != null && !filter.mayContain(name)) {
+      return 0L;
+    }
     return names.get(new Name(parent, name));
   }
 

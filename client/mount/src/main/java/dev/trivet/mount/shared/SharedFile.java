@@ -6,12 +6,16 @@ import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.mount.writeback.FileBuffer;
 import dev.trivet.mount.writeback.FileBuffer.Layer;
 import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.proto.files.Write;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file of a mount that is not alone. The cluster may reject any write, so sending a layer
@@ -23,8 +27,14 @@ final class SharedFile extends BufferedFile {
    * Uncommitted writes at one moment.
    *
    * @param end of all uncommitted writes, also beyond the part; 0 if there are none
+   * @param attributes a buffered change, which follows the writes
    */
-  record View(FileBuffer.View part, long end, long writtenBytes, long modifyNanos) {}
+  record View(
+      FileBuffer.View part,
+      long end,
+      long writtenBytes,
+      long modifyNanos,
+      @Nullable SetAttributes attributes) {}
 
   private final FileTable owner;
   private final Committer committer;
@@ -38,7 +48,15 @@ final class SharedFile extends BufferedFile {
   /** When the background write-back may next try. */
   volatile long dueNanos;
 
-  /** The times of the last write, and of the last one in the layer. */
+  /** Whether this mount has created the file, and has committed nothing of it since. */
+  volatile boolean isNew;
+
+  /** The buffered change of attributes, and the one that was sealed with the layer. */
+  private @Nullable SetAttributes attributes;
+
+  private volatile @Nullable SetAttributes sealedAttributes;
+
+  /** The times of the last buffered change, and of the last sealed one. */
   private long modifyNanos;
 
   private volatile long sealedNanos;
@@ -51,12 +69,51 @@ final class SharedFile extends BufferedFile {
 
   void write(long offset, ByteBuffer data, Duration delay) {
     synchronized (lock) {
-      if (buffer.dirty().isEmpty()) {
+      if (buffer.dirty().isEmpty() && attributes == null) {
         dueNanos = System.nanoTime() + delay.toNanos();
       }
       buffer.dirty().write(offset, data);
       modifyNanos = committer.now();
+      if (attributes != null) {
+        attributes = attributes.toBuilder().setModifyTimeNanos(modifyNanos).build();
+      }
       report();
+    }
+  }
+
+  /** Buffers a change of mode, owner or times. Returns false if the file is not new. */
+  boolean bufferAttributes(SetAttributes change, Duration delay) {
+    synchronized (lock) {
+      if (!isNew || handles == 0) {
+        return false;
+      }
+      if (isClean()) {
+        dueNanos = System.nanoTime() + delay.toNanos();
+      }
+      SetAttributes.Builder merged = SetAttributes.newBuilder();
+      if (attributes != null) {
+        merged.mergeFrom(attributes);
+      } else if (!isClean()) {
+        merged.setModifyTimeNanos(modifyNanos);
+      }
+      modifyNanos = committer.now();
+      merged.mergeFrom(change).clearAccessTimeNow().clearModifyTimeNow();
+      if (change.getAccessTimeNow()) {
+        merged.setAccessTimeNanos(modifyNanos);
+      }
+      if (change.getModifyTimeNow()) {
+        merged.setModifyTimeNanos(modifyNanos);
+      }
+      attributes = merged.build();
+      report();
+      return true;
+    }
+  }
+
+  @Override
+  public boolean isClean() {
+    synchronized (lock) {
+      return attributes == null && super.isClean();
     }
   }
 
@@ -64,7 +121,11 @@ final class SharedFile extends BufferedFile {
   View view(long offset, long length) {
     synchronized (lock) {
       return new View(
-          buffer.view(offset, length), buffer.unjournaledEnd(), buffer.writtenBytes(), modifyNanos);
+          buffer.view(offset, length),
+          buffer.unjournaledEnd(),
+          buffer.writtenBytes(),
+          modifyNanos,
+          attributes);
     }
   }
 
@@ -84,6 +145,9 @@ final class SharedFile extends BufferedFile {
     try {
       Futures.join(flushSealed());
       Futures.join(flush());
+      if (sealedAttributes != null) {
+        commitSealed(null);
+      }
     } finally {
       committing.unlock();
     }
@@ -94,6 +158,8 @@ final class SharedFile extends BufferedFile {
   public CompletableFuture<Void> flush() {
     synchronized (lock) {
       sealedNanos = modifyNanos;
+      sealedAttributes = attributes;
+      isNew = false;
       return super.flush();
     }
   }
@@ -105,10 +171,27 @@ final class SharedFile extends BufferedFile {
 
   @Override
   protected void send(Payload payload) {
-    Operation.Builder write = Operation.newBuilder().setTimeNanos(sealedNanos).setIsAdmitted(true);
-    write.getWriteBuilder().setInode(number());
-    var _ = committer.commit(List.of(write.build()), payload);
+    commitSealed(payload);
+  }
+
+  private void commitSealed(@Nullable Payload payload) {
+    Operation.Builder next = Operation.newBuilder().setTimeNanos(sealedNanos).setIsAdmitted(true);
+    List<Operation> operations = new ArrayList<>();
+    if (payload != null) {
+      operations.add(next.setWrite(Write.newBuilder().setInode(number())).build());
+    }
+    SetAttributes change = sealedAttributes;
+    if (change != null) {
+      operations.add(next.setSetAttributes(change).build());
+    }
+    var _ = committer.commit(operations, payload);
     position = committer.lastPosition();
+    synchronized (lock) {
+      // A later write has changed only the time, and sets that itself.
+      attributes = null;
+      sealedAttributes = null;
+      report();
+    }
   }
 
   @Override

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class SharedFileSystem implements FileSystem {
   private static final int OWNER_READS = 0400;
   private static final int OWNER_WRITES = 0200;
+  private static final int PRIVATE_INODES_LEVEL = 5;
 
   /** The parts that outlive a change of mode. */
   record Parts(
@@ -121,7 +122,9 @@ final class SharedFileSystem implements FileSystem {
 
   private Attributes commitNode(MakeNode node) {
     space.requireDisks(0);
-    return committer.commit(Operation.newBuilder().setMakeNode(node)).getAttributes();
+    MakeNode.Builder make =
+        node.toBuilder().setMayBePrivate(session.featureLevel() >= PRIVATE_INODES_LEVEL);
+    return committer.commit(Operation.newBuilder().setMakeNode(make)).getAttributes();
   }
 
   @Override
@@ -137,7 +140,9 @@ final class SharedFileSystem implements FileSystem {
           committer.awaitSeen();
         }
         var _ = open(made.getInode());
-        files.require(made.getInode()).position = committer.lastPosition();
+        SharedFile file = files.require(made.getInode());
+        file.position = committer.lastPosition();
+        file.isNew = flags.writes();
         return made;
       } catch (TrivetException e) {
         if (e.code() != ErrorCode.ENTRY_EXISTS || flags.isExclusive()) {
@@ -256,6 +261,13 @@ final class SharedFileSystem implements FileSystem {
     List<Operation> operations = new ArrayList<>();
     ByteString stored = change.hasMode() ? xattrs(inode).get(PosixAcl.ACCESS) : null;
     PosixAcl acl = stored == null ? null : PosixAcl.parse(stored);
+    Modes.requirePermissions(change.getMode());
+    if (file != null
+        && acl == null
+        && !change.hasSizeBytes()
+        && file.bufferAttributes(change, FileData.WRITE_BACK_DELAY)) {
+      return attributes(inode);
+    }
     if (acl != null) {
       SetXattr aclChange = acl.withPermissions(change.getMode()).toChange(inode, change.getMode());
       operations.add(Operation.newBuilder().setSetXattr(aclChange).setTimeNanos(now).build());

@@ -21,6 +21,11 @@ public interface SharedSession {
   /** Whether the session has ended, or the mount is closing and waits no longer. */
   boolean isOver();
 
+  /** The cluster's feature level, or a lower one. */
+  default int featureLevel() {
+    return 0;
+  }
+
   /** Ends the session here, because the mount cannot keep its guarantees. */
   void fence(RuntimeException cause);
 

@@ -45,7 +45,7 @@ public final class ChangeFeeds {
     return feed;
   }
 
-  private static MountStatus status(VolumeMounts mounts, long sessionId) {
+  public static MountStatus status(VolumeMounts mounts, long sessionId) {
     long seen = mounts.getPosition();
     for (Mount mount : mounts.getMountsList()) {
       if (mount.getIsBypassed()) {

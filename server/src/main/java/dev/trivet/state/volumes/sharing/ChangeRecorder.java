@@ -2,9 +2,12 @@ package dev.trivet.state.volumes.sharing;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.OwnChange;
 import dev.trivet.proto.sharing.VolumeChange;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 
 /** Collects what one mutation of a shared volume changes, and appends it to the volume's feed. */
 public final class ChangeRecorder {
@@ -27,6 +30,11 @@ public final class ChangeRecorder {
         .setInode(inode);
   }
 
+  /** As {@link PrivateInodes#allocate}. */
+  public long privateNumber(MakeNode node, IntToLongFunction reserve) {
+    return PrivateInodes.allocate(mounts, sessionId, node, reserve);
+  }
+
   public void removed(long inode) {
     change.addInodes(inode);
   }
@@ -44,8 +52,20 @@ public final class ChangeRecorder {
    */
   public OwnChange finish(List<Attributes> touched) {
     touched.forEach(attributes -> change.addInodes(attributes.getInode()));
-    VolumeChange appended = mounts.append(sessionId, change);
+    List<Long> inodes = change.getInodesList();
+    if (PrivateInodes.anyHidden(mounts.row(), sessionId, inodes)) {
+      PrivateInodes.publishFor(mounts, sessionId);
+    }
+    Mount.Builder own = mounts.mount(sessionId);
+    boolean isPrivate =
+        !inodes.isEmpty() && inodes.stream().allMatch(inode -> PrivateInodes.contains(own, inode));
+    VolumeChange appended =
+        isPrivate ? mounts.appendPrivate(sessionId, change) : mounts.append(sessionId, change);
     mounts.save();
-    return OwnChange.newBuilder().setChange(appended).addAllAttributes(touched).build();
+    return OwnChange.newBuilder()
+        .setChange(appended)
+        .addAllAttributes(touched)
+        .setIsPrivate(isPrivate)
+        .build();
   }
 }

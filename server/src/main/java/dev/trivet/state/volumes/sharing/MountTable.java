@@ -42,6 +42,10 @@ public final class MountTable {
     return row;
   }
 
+  long timeMillis() {
+    return context.timeMillis();
+  }
+
   public List<Long> sessionIds() {
     return row.getMountsList().stream().map(Mount::getSessionId).toList();
   }
@@ -124,9 +128,16 @@ public final class MountTable {
 
   /** Appends a change to the feed, and returns it as its own mount sees it. */
   public VolumeChange append(long sessionId, VolumeChange.Builder change) {
+    VolumeChange appended = appendPrivate(sessionId, change);
+    mount(sessionId).setLastChange(appended.getPosition());
+    return appended;
+  }
+
+  /** As {@link #append}, for a change whose acknowledgement its mount does not wait for. */
+  VolumeChange appendPrivate(long sessionId, VolumeChange.Builder change) {
     long position = row.getPosition() + 1;
     row.setPosition(position);
-    mount(sessionId).setLastChange(position);
+
     byte[] stored = change.setPosition(position).setSessionId(sessionId).build().toByteArray();
     context.rows().put(Table.VOLUME_CHANGE, SharingRows.pair(volume, position), stored);
     return change.clearSessionId().setIsOwn(true).build();
