@@ -48,11 +48,13 @@ final class VolumeSessionTest {
         };
     AtomicLong now = new AtomicLong();
     AtomicInteger polls = new AtomicInteger();
+    // No time passes for the renewing thread, so that only this one gets rejections.
+    Thread test = Thread.currentThread();
+    LongSupplier clock = () -> Thread.currentThread().equals(test) ? now.get() : 0;
     try (SmallNode node = SmallNode.with(rejecting);
         TrivetClient client = TrivetClient.connect(List.of(node.endpoint()));
         VolumeSession session =
-            VolumeSession.open(
-                client.channel(), "volume", "test", Duration.ofMinutes(5), now::get)) {
+            VolumeSession.open(client.channel(), "volume", "test", Duration.ofMinutes(5), clock)) {
       now.addAndGet(Duration.ofMinutes(5).toNanos());
 
       boolean isCertain =
