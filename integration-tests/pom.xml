@@ -159,8 +159,6 @@
           <systemPropertyVariables>
             <trivet.libraries>${project.basedir}/../deploy/target/trivet/lib</trivet.libraries>
             <trivet.cache>${project.basedir}/../deploy/target/trivet/trivet.aot</trivet.cache>
-            <!-- Each fork has its own range of ports. -->
-            <trivet.fork>${surefire.forkNumber}</trivet.fork>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -121,16 +121,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Each fork has its own range of ports. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <trivet.fork>${surefire.forkNumber}</trivet.fork>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -5,39 +5,50 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 
-/** Ports of loopback for the nodes of a test. */
+/**
+ * Loopback ports for the nodes of a test. Each JVM claims a block, so that parallel tests do not
+ * race for a port. The blocks are below those of local clusters and of outgoing connections, so a
+ * node that restarts finds its port free.
+ */
 public final class Ports {
-  /** Below the range of outgoing connections, so that a node that restarts finds its port free. */
-  private static final int LOWEST = 20_000;
+  private static final int FROM = 13_000;
+  private static final int BLOCKS = 6;
+  private static final int BLOCK = 1_100;
 
-  private static final int COUNT = 4_000;
+  /** Listens on the block's first port until the JVM exits. */
+  private static final ServerSocket CLAIM = claim();
 
-  /** Processes that run tests side by side are numbered 1 to 3, and must not race for a port. */
-  private static final int FROM = LOWEST + (Integer.getInteger("trivet.fork", 1) - 1) % 3 * COUNT;
-
-  /**
-   * The ports go round, so that none is given again before somebody listens on it. Other processes
-   * begin elsewhere.
-   */
-  private static final AtomicInteger NEXT =
-      new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
+  private static int next;
 
   private Ports() {}
 
-  /** Ports that nobody listens on, and that nobody was given lately. */
-  public static List<Integer> free(int count) {
+  /** Ports that are not in use, and were not returned recently. */
+  public static synchronized List<Integer> free(int count) {
     List<Integer> ports = new ArrayList<>();
     while (ports.size() < count) {
-      int port = FROM + Math.floorMod(NEXT.getAndIncrement(), COUNT);
-      try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      next = next % (BLOCK - 1) + 1;
+      try (ServerSocket probe = listen(CLAIM.getLocalPort() + next)) {
         ports.add(probe.getLocalPort());
       } catch (IOException _) {
-        // Somebody has it: the next one.
+        // In use: try the next one.
       }
     }
     return ports;
+  }
+
+  private static ServerSocket claim() {
+    for (int i = 0; i < BLOCKS; i++) {
+      try {
+        return listen(FROM + i * BLOCK);
+      } catch (IOException _) {
+        // Another JVM has this block.
+      }
+    }
+    throw new IllegalStateException("more than " + BLOCKS + " JVMs are running tests");
+  }
+
+  private static ServerSocket listen(int port) throws IOException {
+    return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }
 }

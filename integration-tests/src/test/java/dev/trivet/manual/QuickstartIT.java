@@ -106,12 +106,12 @@ final class QuickstartIT {
         new ProcessBuilder("bash", "-exo", "pipefail", "-c", script).directory(directory.toFile());
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.environment().put("TRIVET_TIMEOUT", "120");
-    // Lets the demo's nodes use the build's AOT cache, and this test JVM's range of ports.
+    // Lets the demo's nodes use the build's AOT cache.
     builder
         .environment()
         .put(
             "TRIVET_JVM_OPTIONS",
-            Stream.of("trivet.cache", "trivet.libraries", "trivet.fork")
+            Stream.of("trivet.cache", "trivet.libraries")
                 .filter(name -> System.getProperty(name) != null)
                 .map(name -> "-D" + name + "=" + System.getProperty(name))
                 .collect(Collectors.joining(" ")));
