@@ -155,6 +155,17 @@ public final class ApiCluster implements AutoCloseable {
 
   /** Gives a test the cluster as a parameter. */
   public static final class Shared implements ParameterResolver {
+    /** Applies a command everywhere, so that the first test sees a used cluster like the others. */
+    private static ApiCluster started() throws IOException {
+      ApiCluster cluster = new ApiCluster();
+      Command.Builder command =
+          Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(1));
+      await().ignoreExceptions().untilAsserted(() -> propose(cluster.leader(), command));
+      await()
+          .until(() -> cluster.nodes.stream().allMatch(node -> node.store.applied().index() > 0));
+      return cluster;
+    }
+
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
       return parameter.getParameter().getType() == ApiCluster.class;
@@ -169,7 +180,7 @@ public final class ApiCluster implements AutoCloseable {
               ApiCluster.class,
               _ -> {
                 try {
-                  return new ApiCluster();
+                  return started();
                 } catch (IOException e) {
                   throw new java.io.UncheckedIOException(e);
                 }
