@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The nodes of a scenario, including the one whose calls fail, and what was written to them. */
 final class Crowd implements AutoCloseable {
@@ -29,6 +30,7 @@ final class Crowd implements AutoCloseable {
 
   private final Plain plain;
   private final Written written = new Written();
+  private @Nullable JournaledFiles files;
 
   private Crowd(Plain plain) {
     this.plain = plain;
@@ -70,6 +72,19 @@ final class Crowd implements AutoCloseable {
 
   Written written() {
     return written;
+  }
+
+  /** The first call creates and mounts a volume. */
+  JournaledFiles files() throws IOException, InterruptedException {
+    if (files == null) {
+      files = new JournaledFiles(victim());
+    }
+    return files;
+  }
+
+  /** What is wrong with the volume, if there is one. */
+  List<String> checkFiles() throws IOException, InterruptedException {
+    return files == null ? List.of() : files.violations();
   }
 
   /** A client of all nodes, which serve. */
@@ -127,7 +142,13 @@ final class Crowd implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    plain.close();
+  public void close() throws IOException {
+    try {
+      if (files != null) {
+        files.close();
+      }
+    } finally {
+      plain.close();
+    }
   }
 }

@@ -25,8 +25,8 @@ import picocli.CommandLine.Option;
     description = "Fail each call that a node makes to its disk in turn, once, with EIO.",
     footer = {
       "",
-      "Each time the node must go on whole or end itself and say why; started again, it must have"
-          + " all that was acknowledged. Exit code 0 when that was so, 7 otherwise."
+      "Each time the node must keep serving, or exit with a reason. After a restart, it must have"
+          + " all that was acknowledged. Exits with 7 otherwise."
     })
 public final class FailNth implements Callable<Integer> {
   private static final int BROKEN = 7;
@@ -52,13 +52,14 @@ public final class FailNth implements Callable<Integer> {
       names = "--over",
       split = ",",
       paramLabel = "NAME,...",
-      description = "start, write, snapshot, installation, repair (${DEFAULT-VALUE}).")
+      description =
+          "start, write, snapshot, installation, repair; journal, which needs /dev/fuse (${DEFAULT-VALUE}).")
   private List<String> scenarios = List.of("start", "write", "snapshot", "installation", "repair");
 
   @Option(names = "--from", paramLabel = "N", description = "The first call (${DEFAULT-VALUE}).")
   private long from = 1;
 
-  @Option(names = "--to", paramLabel = "N", description = "No call behind it fails.")
+  @Option(names = "--to", paramLabel = "N", description = "The last call.")
   private long last = Long.MAX_VALUE;
 
   @Option(

@@ -127,6 +127,7 @@ final class Loop {
             .forEach(lost -> broken.add("call %d, at %s: %s".formatted(nth, node.name(), lost)));
       }
     }
+    crowd.checkFiles().forEach(violation -> broken.add("call " + nth + ": " + violation));
     if (crowd.hashes().size() != 1) {
       broken.add("call " + nth + ": the nodes' hashes differ: " + crowd.hashes());
     }

@@ -63,6 +63,20 @@ enum Scenario {
     }
   },
 
+  /** A mount's fsyncs open a journal, which the node replays after the mount is killed. */
+  JOURNAL("journal", 1, 1_000_000) {
+    @Override
+    void prepare(Crowd crowd) throws IOException, InterruptedException {
+      START.prepare(crowd);
+      var _ = crowd.files();
+    }
+
+    @Override
+    Work work(Crowd crowd) throws IOException, InterruptedException {
+      return crowd.files().writeAndReplay();
+    }
+  },
+
   /** The state's tables are written into a snapshot, and the log before it goes. */
   SNAPSHOT("snapshot", 1, 40) {
     @Override
@@ -116,7 +130,7 @@ enum Scenario {
       victim.start();
       require(
           Waiting.comes(Crowd.SERVE_LIMIT, () -> crowd.role().equals(WAITING)),
-          victim.name() + " does not wait at the door");
+          victim.name() + " is not waiting to join");
     }
 
     @Override
