@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * that move and pgbench's throughput. Exits with 7 if data is lost; the figures are only printed.
  */
 public final class CapacityBench {
-  private static final Duration WARMUP = Duration.ofSeconds(15);
-  private static final Duration BASELINE = Duration.ofSeconds(10);
+  private static final Duration WARMUP = Duration.ofSeconds(30);
+  private static final Duration BASELINE = Duration.ofSeconds(15);
 
   private final Testbed testbed;
   private final Pgbench database;
@@ -63,12 +63,12 @@ public final class CapacityBench {
             "deleted objects leave the disks",
             status -> status.getSpace().getAvailableBytes() > fullBytes / 3);
     measureMove();
-    testbed.awaitUnlinks();
     measureCapacity();
+    Set<Copy> original = testbed.servers().copies();
     testbed.add("n5", "n6");
     testbed.awaitRest();
     report("the data has moved");
-    testbed.awaitUnlinks();
+    testbed.awaitUnlinks(original);
     measureCapacity();
     testbed.printStatus();
     List<String> violations = new ArrayList<>(checkDrainIsRejected());
@@ -121,6 +121,7 @@ public final class CapacityBench {
                       return testbed.isAtRest(status);
                     }));
     reportMoved(original, seen);
+    testbed.awaitUnlinks(original);
     double after = throughput(() -> Thread.sleep(BASELINE));
     database.stop();
     report(

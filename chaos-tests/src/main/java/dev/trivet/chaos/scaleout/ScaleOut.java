@@ -65,11 +65,12 @@ public final class ScaleOut {
   }
 
   private void grow(long onThreeBytes) throws IOException, InterruptedException {
+    Set<SmallServers.Copy> before = servers.copies();
     testbed.add("n4", "n5");
     testbed.printStatus();
     testbed.awaitRest();
     report("the data has moved");
-    testbed.awaitUnlinks();
+    testbed.awaitUnlinks(before);
     long moreBytes = onThreeBytes / 6;
     var _ =
         testbed.await(

@@ -6,6 +6,7 @@ import dev.trivet.chaos.control.NodeReport;
 import dev.trivet.chaos.control.Verdict;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.Waiting;
+import dev.trivet.chaos.scaleout.SmallServers.Copy;
 import dev.trivet.chaos.workload.database.Pgbench;
 import dev.trivet.client.ClusterHealth;
 import dev.trivet.client.TrivetClient;
@@ -21,7 +22,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -165,19 +168,32 @@ record Testbed(
         && ClusterHealth.problems(status, 0).isEmpty();
   }
 
-  /** Waits until the former holders have unlinked what moved away. */
-  void awaitUnlinks() throws InterruptedException {
+  /**
+   * Waits until the former holders have unlinked what moved away. An upload during a move goes to
+   * four disks, and stays there for an hour if it is never committed, so those are only reported.
+   *
+   * @param before the copies when the move began
+   */
+  void awaitUnlinks(Set<Copy> before) throws InterruptedException {
+    Set<String> older = new HashSet<>(before.stream().map(Copy::extent).toList());
+    surplus(before).forEach(older::remove);
     var _ =
         await(
-            "no extent is on more than three disks",
-            _ ->
-                Collections.max(
-                        servers.copies().stream()
-                            .collect(
-                                Collectors.groupingBy(
-                                    SmallServers.Copy::extent, Collectors.counting()))
-                            .values())
-                    == 3);
+            "no moved extent is on more than three disks",
+            _ -> Collections.disjoint(older, surplus(servers.copies())));
+    report(
+        "the former holders have unlinked; %d other extents are on four disks"
+            .formatted(surplus(servers.copies()).size()));
+  }
+
+  private static List<String> surplus(Set<Copy> all) {
+    return all.stream()
+        .collect(Collectors.groupingBy(Copy::extent, Collectors.counting()))
+        .entrySet()
+        .stream()
+        .filter(copies -> copies.getValue() > 3)
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   ClusterStatusResponse await(String what, Predicate<ClusterStatusResponse> condition)
