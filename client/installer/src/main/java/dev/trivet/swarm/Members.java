@@ -21,6 +21,14 @@ final class Members {
         .min(Comparator.comparing(member -> member.getRole().equals("WAITING")));
   }
 
+  /** Those of the nodes that are members. After a recovery, only the survivor is one. */
+  static List<Integer> among(ClusterStatusResponse status, List<Integer> numbers) {
+    return numbers.stream()
+        .filter(
+            number -> named(status, number).anyMatch(member -> !member.getRole().equals("WAITING")))
+        .toList();
+  }
+
   static boolean isWaiting(ClusterStatusResponse status, int number) {
     return named(status, number).anyMatch(member -> member.getRole().equals("WAITING"));
   }

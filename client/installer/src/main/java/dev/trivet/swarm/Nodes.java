@@ -6,6 +6,7 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.Task;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -75,6 +76,20 @@ final class Nodes {
               index[0] = index[0] == 0 ? status.getCommittedIndex() : index[0];
               return Members.problems(status, numbers, index[0]);
             });
+  }
+
+  /** Like {@link #awaitHealthy}, for those of the nodes that are members of the cluster. */
+  void awaitHealthyMembers(List<Integer> numbers) {
+    List<Integer> members = new ArrayList<>();
+    session
+        .progress()
+        .await(
+            "the cluster reports its members",
+            () -> {
+              members.addAll(Members.among(cluster.status(), numbers));
+              return members.isEmpty() ? List.of("none of the other nodes is one") : List.of();
+            });
+    awaitHealthy(members);
   }
 
   private List<Integer> all() {

@@ -79,7 +79,7 @@ public final class ServerReplacement {
     try (ClusterConnection cluster = new ClusterConnection(session, others, credentials)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
-      nodes.awaitHealthy(deployment.without(number).numbers());
+      nodes.awaitHealthyMembers(deployment.without(number).numbers());
       boolean isPlaced =
           deployment.host(number).equals(server.address())
               && deployment.labelled(number).stream()
@@ -237,7 +237,8 @@ public final class ServerReplacement {
           }
         });
     nodes.awaitRunning(number);
-    nodes.awaitHealthy(deployment.numbers());
+    nodes.awaitHealthy(List.of(number));
+    nodes.awaitHealthyMembers(deployment.numbers());
     progress.say(member + " has joined and holds its data");
   }
 
