@@ -93,6 +93,9 @@ build_image() { # on server 1
   [[ -z ${IMAGE_ARCHIVE:-} ]] || on 1 save -o "$IMAGE_ARCHIVE" "$image"
 }
 
+# build_with_buildkit ARGUMENT...: on server 1. A newer client needs the plugin of docker-buildx.
+build_with_buildkit() { DOCKER_BUILDKIT=1 ON_TIMEOUT=1500 on 1 build --pull=false --network none "$@"; }
+
 # service_image NAME SERVER...: how a service names an image that these servers have. The two image stores give it different ids, so a
 # mixed lab uses a tag as the installer does: with a port that cannot exist, so that swarm's pull makes no connection.
 service_image() {

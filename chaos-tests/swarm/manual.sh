@@ -10,17 +10,17 @@ printed() {
     END { if (!found) print "echo the manual has no such block >&2; false" }' "$home/docs/$1" | sed "s/10\.0\.0\./$LAB_NET./g"
 }
 
-# shell_on SERVER [VARIABLE=VALUE...] <SCRIPT: as root on that server, in a directory that has the checkout's deploy.
-shell_on() {
-  local server=$1 script
-  shift
-  script=$(cat)
+# run_on SERVER SCRIPT [VARIABLE=VALUE...]: as root on that server, in a directory that has the checkout's deploy.
+run_on() {
+  local server=$1 script=$2
+  shift 2
   mkdir -p "$LAB_DIR/n$server/srv/root"
   ln -sfn "$home/deploy" "$LAB_DIR/n$server/srv/root/deploy"
   # shellcheck disable=SC2016  # the lab has no registry in which to resolve an image
   LAB_NODES=9 timeout 1500 "$here/swarm-lab" exec "$server" env -C /srv/root HOME=/srv/root XDG_CONFIG_HOME="$XDG_CONFIG_HOME" TRIVET_TIMEOUT=60 "$@" \
     bash -eo pipefail -c 'docker() { [[ "$1 $2" != "stack deploy" ]] || set -- stack deploy --resolve-image never "${@:3}"; command docker "$@"; }
-      '"$script" </dev/null
+      '"$script"
 }
+shell_on() { run_on "$1" "$(cat)" "${@:2}" </dev/null; } # shell_on SERVER [VARIABLE=VALUE...] <SCRIPT
 
 wrapped() { shell_on "$manager" <<<"trivet ${*@Q}"; } # wrapped ARGUMENT...: the installed command, on server $manager

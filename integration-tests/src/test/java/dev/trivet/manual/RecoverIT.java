@@ -64,7 +64,10 @@ final class RecoverIT {
     String page = Files.readString(Path.of("../docs/how-to/recover.md"));
     Iterator<String> blocks =
         BLOCK
-            .matcher(page.substring(page.indexOf("## Two disks are lost")))
+            .matcher(
+                // The swarm tests run the subsections.
+                page.substring(page.indexOf("## Two disks are lost"))
+                    .replaceAll("(?s)\n### .*?(?=\n## )", ""))
             .results()
             .map(block -> block.group(1))
             .iterator();

@@ -1,0 +1,145 @@
+# shellcheck shell=bash disable=SC2154,SC2034  # `operations` sets and reads the variables
+# The parts of `operations` that follow the manual through the wrapper.
+
+app_has_started() { [[ $(on 1 exec "$(container_of 1 app_web)" /bin/busybox cat /data/starts | wc -l) == "$1" ]]; } # app_has_started TIMES
+test_migrate() {
+  ensure_installed
+  shell_on 1 <<END
+cat >app.yml <<'YAML'
+version: "3.8"
+services:
+  web:
+    image: $(image_id "$image")
+    entrypoint: [/bin/busybox, sh, -c, "echo >>/data/starts; exec /bin/busybox sleep 600"]
+    stop_signal: SIGKILL
+    volumes: ["data:/data"]
+    deploy: {replicas: 1, endpoint_mode: dnsrr, placement: {constraints: [node.hostname == n1]}}
+volumes:
+  data: {}
+YAML
+docker stack deploy -c app.yml app
+END
+  within 60 "the service has written to its local volume" app_has_started 1
+  printed how-to/migrate-volumes.md 'Move a swarm service' 1 | shell_on 1
+  sed -i "s/^  data: {}/$(grep '^  data: {driver' "$home/docs/how-to/migrate-volumes.md")/" "$LAB_DIR/n1/srv/root/app.yml"
+  printed how-to/migrate-volumes.md 'Move a swarm service' 2 | shell_on 1
+  within 90 "the service continues with its data" app_has_started 2
+  [[ $(on 1 inspect -f '{{range .Mounts}}{{.Driver}} {{end}}' "$(container_of 1 app_web)") == *trivet* ]] || fail "the service still uses a local volume"
+  on 1 stack rm app
+}
+
+# The backups go to a single node on this machine.
+test_backup() {
+  local page=how-to/backup-restore.md endpoint=http://$LAB_NET.254:9000 heading variables
+  local outside=(env -u TRIVET_CACERT -u TRIVET_USER -u TRIVET_PASSWORD "TRIVET_ENDPOINTS=$LAB_NET.254:2379" TRIVET_TIMEOUT=60 "$home/trivet")
+  ensure_installed
+  openssl rand -hex 32 >"$work/secret"
+  "${outside[@]}" serve --data-dir "$work/s3" --secret "$work/secret" --s3 "${endpoint#*//}" --client "$LAB_NET.254:2379" --raft "$LAB_NET.254:2380" \
+    --peer "$LAB_NET.254:2381" --initial-cluster "default=$LAB_NET.254:2380/$LAB_NET.254:2381/$LAB_NET.254:2379" 2>"$work/s3.log" &
+  backup_server=$!
+  shell_on 1 <<'END'
+mkdir -p files/conf && echo on >files/conf/app.ini
+tar -C files -c . | trivet volume import db -
+trivet blob cp --create-bucket files/conf/app.ini trivet:uploads/app.ini
+openssl rand -hex 16 >backup.password
+END
+  within 60 "the backup server is ready" curl -sf "http://$LAB_NET.254:2379/readyz"
+  "${outside[@]}" blob cp --create-bucket "$home/LICENSE" trivet:backups/other
+  mapfile -t variables < <("${outside[@]}" access-key create backup | grep ^AWS_)
+  variables+=("TRIVET_ENDPOINTS=$TRIVET_ENDPOINTS" "TRIVET_STACK_IMAGE=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet-driver_agent)")
+  for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Keys only' 'Back up on a schedule'; do
+    printed $page "$heading"
+  done | sed "s|https://s3.example.com|$endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
+  shell_on 1 <<<'cmp {files,restored}/conf/app.ini; trivet backup verify --repo /srv/root/backups --repo-key-file backup.key' ||
+    fail "the commands' files are not on the server"
+  within 120 "the scheduled backup has run" eval "[[ \$(on 1 service logs trivet-backup_backup 2>&1) == *s3://backups/production* ]]"
+  on 1 stack rm trivet-backup
+  on 1 secret rm trivet-backup-{password,key,s3}-1
+
+  printed $page 'The secret on a swarm' 1 | shell_on 1
+  cp "$client/s3.env" "$work/former-s3.env"
+  succeeds uninstall --delete-data --yes
+  rm -r "$XDG_CONFIG_HOME"
+  { printed $page 'The secret on a swarm' 2; printed $page 'Restore everything'; } | sed "s|https://s3.example.com|$endpoint|" |
+    shell_on 1 "${variables[@]}" || fail "the restore of everything failed"
+  use_installed_login
+  [[ $(wrapped blob cp trivet:uploads/app.ini -) == on ]] || fail "the blob was not restored"
+  [[ $(wrapped volume export db - | tar -xO --wildcards '*app.ini') == on ]] || fail "the volume was not restored"
+  create_bucket "$work/former-s3.env" after-restore || fail "the former S3 key does not work"
+  driver_works 3 || fail "the driver does not work after the restore"
+  stop_helpers
+}
+
+type_at() { within 60 "the prompt '$1'" grep -q "$1" "$LAB_DIR/n1/srv/root/terminal" >&2 && echo "$2"; } # type_at PROMPT TEXT
+test_wrapper() {
+  local deployed
+  ensure_installed
+  { type_at 'New password' typed-secret && type_at 'Repeat it' typed-secret; } |
+    run_on 1 "script -qefc 'trivet user add typist' terminal" || fail "the prompt for a password failed"
+  if grep typed-secret "$LAB_DIR/n1/srv/root/terminal"; then fail "the password was echoed"; fi
+  token='' POST_TIMEOUT=30 post 1 auth/authenticate '{"name":"typist","password":"typed-secret"}' >/dev/null || fail "the typed password is not valid"
+
+  shell_on 1 <<END || fail "the ssh agent does not reach the command"
+sed 's/ -i [^ ]*/ -o IdentityFile=none/' /usr/local/bin/ssh | install -D /dev/stdin keyless/ssh
+export PATH=\$PWD/keyless:\$PATH
+if trivet swarm status --docker-host ssh://$LAB_NET.2; then exit 1; fi
+ssh-agent sh -ec 'ssh-add $LAB_DIR/ssh/client/id_ed25519; trivet swarm status --docker-host ssh://$LAB_NET.2'
+END
+
+  deployed=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet_node-1)
+  mkdir "$work/other"
+  printf 'FROM scratch\nCOPY Dockerfile /\n' >"$work/other/Dockerfile"
+  build_with_buildkit -q -t "$image" "$work/other"
+  on 1 image prune -af >/dev/null
+  on 1 run --rm --pull never --network none "$deployed" version || fail "the deployed image is gone"
+  on 1 tag "$deployed" "$image"
+}
+
+recovery() { printed how-to/recover.md "$@"; }
+recover_first_node() { # steps 1 to 3
+  run_on 1 "$(recovery 'On a swarm' 2; echo "${1:-}"; recovery 'Two disks are lost' 1; recovery 'Two disks are lost' 2)" <<<n1 || fail "the recovery failed"
+}
+both_wait() { [[ $(wrapped cluster status | grep -c WAITING) == 2 ]]; }
+test_recover() {
+  local i heading code=0
+  ensure_installed
+  shell_on 1 <<'END'
+mkdir -p data/reports && { echo the-report-of-march; head -c 300000 /dev/urandom; } >data/reports/march.pdf
+tar -C data -c . | trivet volume import data -
+trivet backup create --repo before-recovery
+trivet cluster status --wait-healthy 120
+END
+  within 30 "a key is written" put_key 1 recovered kept
+
+  say "two disks are lost, and the third lacks a file's data"
+  for i in 2 3; do recovery 'A node lost its disk, or its data is corrupt' | sed "s/-2/-$i/g" | shell_on "$i"; done
+  # shellcheck disable=SC2016
+  recover_first_node 'grep -rlF the-report-of-march "$DATA_DIR/extents" | xargs rm; cp -a "$DATA_DIR" copy'
+  recovery 'On a swarm' 3 | shell_on 1 >/dev/null
+  within 120 "the empty nodes wait to join" both_wait
+  recovery 'Two disks are lost' 3 | shell_on 1
+  recovery 'Two disks are lost' 4 | shell_on 1 >"$work/output" || code=$?
+  [[ $code == 7 && $(<"$work/output") == *'lost file data:/reports/march.pdf'* ]] || fail "the scrub does not list the lost file: $(<"$work/output")"
+  { grep -o 'trivet backup restore --volume[^`]*' "$home/docs/how-to/recover.md"; recovery 'Two disks are lost' 5; } |
+    shell_on 1 TRIVET_REPO=before-recovery || fail "the lost file was not replaced"
+
+  for heading in 'The surviving disk is in a new server' 'The cluster has more than three servers'; do
+    [[ $(run_on 1 "$(recovery "$heading")" DATA_DIR=copy <<<n1) == *"with '--raft $LAB_NET.9:2380 "* ]] || fail "$heading: the command failed"
+  done
+
+  say "two servers are lost"
+  for i in 2 3; do lab kill-node "$i"; done
+  recovery 'On a swarm' 1 | shell_on 1 >/dev/null
+  for i in 2 3; do
+    lose_server "$i"
+    lab start-node "$i"
+  done
+  recover_first_node
+  recovery 'On a swarm' 3 | shell_on 1 >/dev/null
+  { recovery 'On a swarm' 4; recovery 'Check the stored data'; } | shell_on 1 || fail "the servers were not replaced"
+  succeeds status
+  use_installed_login
+  key_is 3 recovered kept || fail "the key is lost"
+  wrapped volume export data - | tar -xO --wildcards '*march.pdf' | cmp "$LAB_DIR/n1/srv/root/data/reports/march.pdf" || fail "the file is lost"
+  for i in 1 3; do driver_works "$i" || fail "the driver on server $i does not work"; done
+}
