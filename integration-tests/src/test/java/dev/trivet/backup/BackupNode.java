@@ -6,12 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.backup.TestCluster.Result;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.local.FreePorts;
 import dev.trivet.local.TestClients;
-import dev.trivet.node.Node;
-import dev.trivet.node.NodeOptions;
-import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.peer.ClusterSecret;
+import dev.trivet.node.InProcessCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -30,20 +26,13 @@ final class BackupNode implements AutoCloseable {
   final TrivetClient client;
 
   private final Path directory;
-  private final String endpoint = FreePorts.address();
-  private final Node node;
+  private final InProcessCluster cluster;
 
   BackupNode(Path directory) throws IOException, InterruptedException {
     this.directory = Files.createDirectories(directory);
-    InitialMember.Addresses addresses =
-        new InitialMember.Addresses(FreePorts.address(), FreePorts.address(), endpoint);
-    List<InitialMember> members = List.of(new InitialMember("n1", addresses));
-    node =
-        Node.start(
-            new NodeOptions(
-                "n1", directory.resolve("n1"), addresses, "", ClusterSecret.NONE, members),
-            Throwable::printStackTrace);
-    client = TestClients.connect(List.of(endpoint));
+    cluster = new InProcessCluster(directory, 1);
+    cluster.awaitStart("n1");
+    client = TestClients.connect(List.of(cluster.endpoint()));
     await()
         .atMost(PATIENCE)
         .ignoreExceptions()
@@ -51,7 +40,7 @@ final class BackupNode implements AutoCloseable {
   }
 
   Result attempt(String command) {
-    return TestCluster.offline(command + " --timeout 120 --endpoints " + endpoint);
+    return TestCluster.offline(command + " --timeout 120 --endpoints " + cluster.endpoint());
   }
 
   String run(String command) {
@@ -117,6 +106,6 @@ final class BackupNode implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    node.close();
+    cluster.close();
   }
 }

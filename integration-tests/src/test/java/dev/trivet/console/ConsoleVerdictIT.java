@@ -65,7 +65,7 @@ final class ConsoleVerdictIT {
 
   @BeforeAll
   void start() throws Exception {
-    cluster = new SecureCluster(directory);
+    cluster = new SecureCluster(directory, 3);
     browser = Browser.start(directory);
     root = cluster.enableAuthentication();
     user = new ConsoleUser(browser, "https://" + cluster.endpoint());

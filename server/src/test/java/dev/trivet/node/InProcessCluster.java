@@ -2,7 +2,9 @@ package dev.trivet.node;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Futures;
 import dev.trivet.Ports;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
@@ -12,6 +14,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,14 +24,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Real nodes n1 to n4 in this process. The first few bootstrap the cluster; the others can join.
  */
-final class InProcessCluster implements AutoCloseable {
+public final class InProcessCluster implements AutoCloseable {
   private final Path directory;
+  private final UnaryOperator<NodeOptions> settings;
   private final List<InitialMember> founders = new ArrayList<>();
   private final Map<String, InitialMember.Addresses> addresses = new HashMap<>();
   private final Map<String, Future<Node>> nodes = new HashMap<>();
@@ -36,11 +41,25 @@ final class InProcessCluster implements AutoCloseable {
   private final Map<String, Throwable> fatalErrors = new ConcurrentHashMap<>();
   private final ExecutorService starts = Executors.newCachedThreadPool();
 
-  InProcessCluster(Path directory, int founderCount) {
-    this(directory, founderCount, null);
+  public InProcessCluster(Path directory, int founderCount) {
+    this(directory, founderCount, null, options -> options);
   }
 
-  InProcessCluster(Path directory, int founderCount, @Nullable String rootPassword) {
+  /** The settings are applied at each start of a node. */
+  public InProcessCluster(Path directory, int founderCount, UnaryOperator<NodeOptions> settings) {
+    this(directory, founderCount, null, settings);
+  }
+
+  InProcessCluster(Path directory, int founderCount, String rootPassword) {
+    this(directory, founderCount, rootPassword, options -> options);
+  }
+
+  private InProcessCluster(
+      Path directory,
+      int founderCount,
+      @Nullable String rootPassword,
+      UnaryOperator<NodeOptions> settings) {
+    this.settings = settings;
     this.directory = directory;
     List<String> ports = Ports.free(12).stream().map(port -> "127.0.0.1:" + port).toList();
     for (int i = 0; i < 4; i++) {
@@ -61,19 +80,31 @@ final class InProcessCluster implements AutoCloseable {
     return requireNonNull(addresses.get(name));
   }
 
+  /** The client address of n1. */
+  public String endpoint() {
+    return addresses("n1").client();
+  }
+
+  /** Waits until a node knows its role, and fails with the cause if it does not start. */
+  public void awaitStart(String name) {
+    Node node = Futures.getUnchecked(requireNonNull(nodes.get(name)));
+    await().atMost(Duration.ofMinutes(2)).until(() -> !node.role().isEmpty());
+  }
+
   Channel channel(String name) {
     return requireNonNull(channels.get(name));
   }
 
   /** Returns at once: a node's start blocks until it belongs to a cluster. */
-  void start(String name) {
+  public void start(String name) {
     start(name, null);
   }
 
   void start(String name, @Nullable String rootPassword) {
     NodeOptions options =
-        new NodeOptions(
-            name, directory.resolve(name), addresses(name), "", ClusterSecret.NONE, founders);
+        settings.apply(
+            new NodeOptions(
+                name, directory.resolve(name), addresses(name), "", ClusterSecret.NONE, founders));
     // A node that was removed reports that as fatal; the test stops it.
     assertThat(
             nodes.put(
@@ -85,7 +116,7 @@ final class InProcessCluster implements AutoCloseable {
         .isNull();
   }
 
-  void stop(String name) throws ExecutionException, InterruptedException {
+  public void stop(String name) throws ExecutionException, InterruptedException {
     requireNonNull(nodes.remove(name)).get().close();
   }
 

@@ -2,19 +2,12 @@ package dev.trivet.api.monitor;
 
 import dev.trivet.api.ApiCluster;
 import dev.trivet.api.ApiNode;
+import dev.trivet.api.TestUsers;
 import dev.trivet.api.auth.TokenKind;
-import dev.trivet.proto.etcd.AuthEnableRequest;
-import dev.trivet.proto.etcd.AuthGrpc;
-import dev.trivet.proto.etcd.AuthUserAddRequest;
-import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
-import dev.trivet.proto.etcd.AuthenticateRequest;
 import dev.trivet.proto.monitor.Event;
 import dev.trivet.proto.monitor.GetEventsRequest;
 import dev.trivet.proto.monitor.MonitorGrpc;
 import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -43,30 +36,15 @@ public final class MonitoredNode implements AutoCloseable {
 
   /** Adds the users root and alice, and turns authentication on. */
   public void enableAuthentication() {
-    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(node.channel);
-    for (String user : List.of("root", "alice")) {
-      var _ =
-          auth.userAdd(
-              AuthUserAddRequest.newBuilder().setName(user).setPassword("secret-" + user).build());
-    }
-    var _ =
-        auth.userGrantRole(
-            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
-    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    TestUsers.enableAuthentication(node.channel, "alice");
   }
 
   public String token(String user) {
-    return AuthGrpc.newBlockingStub(node.channel)
-        .authenticate(
-            AuthenticateRequest.newBuilder().setName(user).setPassword("secret-" + user).build())
-        .getToken();
+    return TestUsers.token(node.channel, user);
   }
 
   public Channel as(String user) {
-    Metadata headers = new Metadata();
-    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token(user));
-    return ClientInterceptors.intercept(
-        node.channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    return TestUsers.as(node.channel, user);
   }
 
   /** Calls the JSON gateway and returns the HTTP status. */

@@ -2,38 +2,25 @@ package dev.trivet.api.s3;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.google.common.collect.Lists;
 import dev.trivet.Ports;
-import dev.trivet.node.Node;
-import dev.trivet.node.NodeOptions;
+import dev.trivet.api.TestUsers;
+import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
-import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
-import dev.trivet.proto.etcd.AuthEnableRequest;
-import dev.trivet.proto.etcd.AuthGrpc;
-import dev.trivet.proto.etcd.AuthUserAddRequest;
-import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
-import dev.trivet.proto.etcd.AuthenticateRequest;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
-import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -53,7 +40,7 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 final class S3Node implements AutoCloseable {
   static final String DOMAIN = "s3.test";
 
-  private final Node node;
+  private final InProcessCluster cluster;
   private final ManagedChannel channel;
   private final int port;
   private final URI endpoint;
@@ -67,27 +54,19 @@ final class S3Node implements AutoCloseable {
 
   S3Node(Path directory, @Nullable Certificates certificates, ChannelCredentials trust)
       throws IOException, InterruptedException {
-    List<Integer> free = Ports.free(4);
-    List<String> addresses = free.stream().map(each -> "127.0.0.1:" + each).toList();
-    InitialMember self =
-        new InitialMember(
-            "n1",
-            new InitialMember.Addresses(addresses.get(0), addresses.get(1), addresses.get(2)));
-    NodeOptions options =
-        new NodeOptions(
-                "n1",
-                directory.resolve("n1"),
-                self.addresses(),
-                "",
-                ClusterSecret.NONE,
-                List.of(self))
-            .with(new NodeTls(certificates, null))
-            .with(new S3Options(addresses.get(3), List.of(DOMAIN)));
-    node = Node.start(options, _ -> {});
-    port = free.get(3);
-    endpoint = URI.create((certificates == null ? "http://" : "https://") + addresses.get(3));
-    channel = Grpc.newChannelBuilder(addresses.get(2), trust).build();
-    Awaitility.await().atMost(Duration.ofSeconds(90)).until(() -> !node.role().isEmpty());
+    port = Ports.free(1).getFirst();
+    String address = "127.0.0.1:" + port;
+    cluster =
+        new InProcessCluster(
+            directory,
+            1,
+            options ->
+                options
+                    .with(new NodeTls(certificates, null))
+                    .with(new S3Options(address, List.of(DOMAIN))));
+    cluster.awaitStart("n1");
+    endpoint = URI.create((certificates == null ? "http://" : "https://") + address);
+    channel = Grpc.newChannelBuilder(cluster.endpoint(), trust).build();
     AccessKey created =
         AccessKeysGrpc.newBlockingStub(channel)
             .create(CreateAccessKeyRequest.newBuilder().setUser("alice").build());
@@ -128,20 +107,8 @@ final class S3Node implements AutoCloseable {
 
   /** Adds root and these users, enables authentication, and returns root's channel. */
   Channel enableAuthentication(String... users) {
-    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
-    for (String user : Lists.asList("root", users)) {
-      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());
-    }
-    var _ =
-        auth.userGrantRole(
-            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
-    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
-    Metadata token = new Metadata();
-    token.put(
-        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
-        auth.authenticate(AuthenticateRequest.newBuilder().setName("root").setPassword("p").build())
-            .getToken());
-    return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(token));
+    TestUsers.enableAuthentication(channel, users);
+    return TestUsers.as(channel, "root");
   }
 
   /** Sets a policy of these statements, in which ARN stands for the bucket's. */
@@ -207,6 +174,6 @@ final class S3Node implements AutoCloseable {
   public void close() {
     client.close();
     channel.shutdownNow();
-    node.close();
+    cluster.close();
   }
 }
