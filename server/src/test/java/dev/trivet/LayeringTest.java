@@ -93,7 +93,7 @@ final class LayeringTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.ratis..")
-          .because("consensus has one door, and its hazards are handled behind it");
+          .because("one package wraps the consensus library and handles its pitfalls");
 
   @ArchTest
   static final ArchRule onlyStoreKnowsRocksDb =

@@ -28,7 +28,7 @@ final class EnvironmentOptions {
   @Option(
       names = "--system",
       paramLabel = "trivet|etcd",
-      description = "Whose nodes: ours, or those of the etcd that is installed (${DEFAULT-VALUE}).")
+      description = "The system to test: trivet, or the installed etcd (${DEFAULT-VALUE}).")
   private String system = "trivet";
 
   @Option(
@@ -37,74 +37,74 @@ final class EnvironmentOptions {
       description =
           "hosts: a network and a disk for each node, needs root; loopback: plain processes with a"
               + " proxy between them; containers: of the engine that DOCKER_HOST names; existing: a"
-              + " cluster that is there; auto: hosts, or loopback (${DEFAULT-VALUE}).")
+              + " running cluster; auto: hosts, or loopback (${DEFAULT-VALUE}).")
   private String environment = "auto";
 
   @Option(
       names = {"--work-dir", "--folder"},
       paramLabel = "DIR",
-      description = "Where the nodes' data goes; must not have any (${DEFAULT-VALUE}).")
+      description = "The directory for the nodes' data; it must have none yet (${DEFAULT-VALUE}).")
   private Path folder = Path.of("chaos-data");
 
   @Option(
       names = "--endpoints",
       paramLabel = "HOST:PORT,...",
       split = ",",
-      description = "Of an existing cluster.")
+      description = "The endpoints of an existing cluster.")
   private List<String> endpoints = List.of();
 
   @Option(
       names = "--kill-command",
       paramLabel = "COMMAND",
-      description = "Of an existing cluster: ends a node, whose number, from 1, is added.")
+      description = "For an existing cluster: kills a node. Its number, from 1, is appended.")
   private String killCommand = "";
 
   @Option(
       names = "--start-command",
       paramLabel = "COMMAND",
-      description = "Of an existing cluster: starts a node, whose number is added.")
+      description = "For an existing cluster: starts a node. Its number is appended.")
   private String startCommand = "";
 
   @Option(
       names = "--pause-command",
       paramLabel = "COMMAND",
-      description = "Of an existing cluster: has a node stand still. Optional.")
+      description = "For an existing cluster: pauses a node. Optional.")
   private String pauseCommand = "";
 
   @Option(
       names = "--resume-command",
       paramLabel = "COMMAND",
-      description = "Of an existing cluster: lets it go on. Optional.")
+      description = "For an existing cluster: resumes a node. Optional.")
   private String resumeCommand = "";
 
   @Option(
       names = "--network-command",
       paramLabel = "COMMAND",
       description =
-          "Of an existing cluster: 'cut 1 2' has node 2 not hear node 1 any more, 'heal' takes all"
-              + " cuts back, 'count' prints the packets that they stopped. Optional.")
+          "For an existing cluster: 'cut 1 2' drops packets from node 1 to node 2, 'heal' ends all"
+              + " cuts, and 'count' prints the number of dropped packets. Optional.")
   private String networkCommand = "";
 
   @Option(
       names = "--snapshot-every",
       paramLabel = "ENTRIES",
       description =
-          "Of nodes that are started as processes, so that logs are purged and snapshots sent"
-              + " within a run; 0: as seldom as nodes do it by themselves (${DEFAULT-VALUE}).")
+          "Entries between the snapshots of node processes, so that logs are purged and snapshots sent"
+              + " within a run; 0 is the nodes' default (${DEFAULT-VALUE}).")
   private int snapshotEvery = 1_000;
 
   @Option(
       names = {"--upgrade-from", "--former"},
       paramLabel = "DIR",
       description =
-          "An earlier version's distribution, with its lib: nodes that are started as processes are"
-              + " that at first. For the fault upgrade.")
+          "For the fault upgrade: the distribution of an older version, on which the node"
+              + " processes start.")
   private @Nullable Path former;
 
   @Option(
       names = "--image",
       paramLabel = "NAME",
-      description = "Of containers; must be there (${DEFAULT-VALUE}).")
+      description = "The local image for the environment containers (${DEFAULT-VALUE}).")
   private String image = "trivet:0.1";
 
   @Option(

@@ -27,11 +27,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "trivet chaos soak",
     mixinStandardHelpOptions = true,
-    description = "Inflict every usual kind of fault in several seeds, and sum it up.",
+    description = "Inject every default kind of fault with several seeds, and write a summary.",
     footer = {
       "",
-      "One that was ended goes on behind the last run that has a report. Exit code 0 when all runs"
-          + " were kept, 7 otherwise."
+      "An interrupted soak resumes after the last run that has a report. Exit code 0 when all runs"
+          + " passed, 7 otherwise."
     })
 public final class LongRun implements Callable<Integer> {
   private static final int BROKEN = 7;
@@ -42,13 +42,13 @@ public final class LongRun implements Callable<Integer> {
   @Option(
       names = "--seeds",
       paramLabel = "NUMBER",
-      description = "In how many runs each kind comes (${DEFAULT-VALUE}).")
+      description = "The number of runs with each kind (${DEFAULT-VALUE}).")
   private int seeds = 5;
 
   @Option(
       names = "--first-seed",
       paramLabel = "NUMBER",
-      description = "Of the first run; the others follow (${DEFAULT-VALUE}).")
+      description = "The first run's seed; later runs count up (${DEFAULT-VALUE}).")
   private long firstSeed = 1;
 
   @Option(
@@ -61,14 +61,14 @@ public final class LongRun implements Callable<Integer> {
       names = {"--include", "--also"},
       split = ",",
       paramLabel = "NAME,...",
-      description = "Kinds that only come when they are named.")
+      description = "Kinds to add to the default ones.")
   private List<String> also = List.of();
 
   @Option(
       names = {"--exclude", "--without"},
       split = ",",
       paramLabel = "NAME,...",
-      description = "Usual kinds that are left out.")
+      description = "Default kinds to leave out.")
   private List<String> without = List.of();
 
   @Option(names = "--pairs", description = "As of chaos.")
@@ -77,20 +77,20 @@ public final class LongRun implements Callable<Integer> {
   @Option(
       names = "--environment",
       paramLabel = "hosts|loopback|containers|auto",
-      description = "As of chaos (${DEFAULT-VALUE}).")
+      description = "As for 'trivet chaos run' (${DEFAULT-VALUE}).")
   private String environment = "auto";
 
   @Option(
       names = "--recovery-seconds",
       paramLabel = "SECONDS",
-      description = "As of chaos (${DEFAULT-VALUE}).")
+      description = "As for 'trivet chaos run' (${DEFAULT-VALUE}).")
   private long recoverySeconds = 90;
 
   @Option(
       names = {"--work-dir", "--folder"},
       paramLabel = "DIR",
       required = true,
-      description = "A folder for each seed, with its report, and summary.md.")
+      description = "Gets summary.md, and a directory with the report of each seed.")
   private Path folder = Path.of("");
 
   /** The command-line entry point. */

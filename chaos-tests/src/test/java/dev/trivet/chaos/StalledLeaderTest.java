@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes whose disks stand still without an error: one of them, or all. */
+/** Three real nodes whose disks stall without an error: one of them, or all. */
 @Timeout(300)
 @Tag("long")
 final class StalledLeaderTest {

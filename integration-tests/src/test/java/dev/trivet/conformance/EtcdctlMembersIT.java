@@ -61,7 +61,7 @@ final class EtcdctlMembersIT {
         await()
             .atMost(READY)
             .until(() -> etcdctl.raw(asked, add).toString().contains("added to cluster"));
-        // It may have been added before it was at the door: then it has its place soon.
+        // It may have been added before it contacted the cluster; then it joins soon.
         await()
             .atMost(READY)
             .until(

@@ -31,7 +31,7 @@ final class KeptClusterIT {
     process.destroyForcibly();
   }
 
-  /** The kernel tells the time of day of a start anew when the clock was set. */
+  /** The kernel reports a different start time after the clock was set. */
   @Test
   void aProcessIsKnownByAStartThatDoesNotMoveWithTheClock() throws Exception {
     kept.remember(KeptCluster.Role.NODE, process.pid());

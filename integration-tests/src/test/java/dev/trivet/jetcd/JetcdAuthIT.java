@@ -39,17 +39,17 @@ final class JetcdAuthIT {
     try (LocalCluster cluster = LocalCluster.at(folder, 3, List.of("-XX:TieredStopAtLevel=1"))) {
       cluster.startAll();
       cluster.awaitReady(READY);
-      try (Client stranger = clientOf(cluster).build()) {
-        setUp(stranger.getAuthClient());
-        var _ = done(stranger.getKVClient().put(bytes("open/a"), bytes("1")));
-        var _ = done(stranger.getAuthClient().authEnable());
+      try (Client anonymous = clientOf(cluster).build()) {
+        setUp(anonymous.getAuthClient());
+        var _ = done(anonymous.getKVClient().put(bytes("open/a"), bytes("1")));
+        var _ = done(anonymous.getAuthClient().authEnable());
 
-        assertThatThrownBy(() -> done(stranger.getKVClient().get(bytes("open/a"))))
+        assertThatThrownBy(() -> done(anonymous.getKVClient().get(bytes("open/a"))))
             .hasMessageContaining("etcdserver: user name is empty");
         readerMayReadWhatItsRoleSays(cluster);
         wrongPasswordsAreRefused(cluster);
         rootTakesTheRoleAndTurnsAuthenticationOff(cluster);
-        assertThat(done(stranger.getKVClient().get(bytes("open/a"))).getCount()).isEqualTo(1);
+        assertThat(done(anonymous.getKVClient().get(bytes("open/a"))).getCount()).isEqualTo(1);
       }
     }
   }

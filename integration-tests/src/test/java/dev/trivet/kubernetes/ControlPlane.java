@@ -97,7 +97,7 @@ final class ControlPlane implements AutoCloseable {
     startServer();
   }
 
-  /** Both end themselves when what they need is slow, and count on somebody who does this. */
+  /** Both exit when a dependency is slow, and expect to be restarted. */
   private void startAgainWhatEnded() throws IOException {
     if (server != null && !server.isAlive()) {
       startServer();

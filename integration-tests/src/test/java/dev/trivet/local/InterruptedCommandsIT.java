@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Commands that go on until somebody types Ctrl-C: they end with 130, or 143 when another program
- * ends them, and leave nothing behind.
+ * Commands that run until Ctrl-C: they end with 130, or 143 when another program ends them, and
+ * leave nothing behind.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class InterruptedCommandsIT {

@@ -17,21 +17,21 @@ import java.util.concurrent.ConcurrentHashMap;
 final class LossyProxy implements AutoCloseable {
   private static final int ONE_IN = 12;
 
-  private final ServerSocket door;
+  private final ServerSocket listener;
   private final int port;
   private final Random random;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isLossy = true;
 
   LossyProxy(String endpoint, long seed) throws IOException {
-    this.door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     this.port = Integer.parseInt(endpoint.substring(endpoint.lastIndexOf(':') + 1));
     this.random = new Random(seed);
     Thread.ofVirtual().start(this::accept);
   }
 
   String endpoint() {
-    return "127.0.0.1:" + door.getLocalPort();
+    return "127.0.0.1:" + listener.getLocalPort();
   }
 
   void loseNoMore() {
@@ -46,9 +46,9 @@ final class LossyProxy implements AutoCloseable {
   }
 
   private void accept() {
-    while (!door.isClosed()) {
+    while (!listener.isClosed()) {
       try {
-        Socket client = door.accept();
+        Socket client = listener.accept();
         Socket node = new Socket(InetAddress.getLoopbackAddress(), port);
         open.add(client);
         open.add(node);
@@ -88,7 +88,7 @@ final class LossyProxy implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    door.close();
+    listener.close();
     cut();
   }
 }

@@ -73,7 +73,7 @@ final class LostDiskIT {
     assertThat(incarnation(lost, "VOTER")).isEqualTo(learner);
   }
 
-  /** Starts the node without its data; returns when it waits at the door. */
+  /** Starts the node without its data; returns when it is waiting to join. */
   private static void loseDisk(NodeProcess node) throws IOException, InterruptedException {
     node.kill();
     Folders.deleteTree(node.folder());

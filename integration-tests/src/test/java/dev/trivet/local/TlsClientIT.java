@@ -27,7 +27,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Our own library and command line at a node that speaks TLS and asks for certificates. */
+/** Our own library and command line at a node that uses TLS and requires client certificates. */
 @Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TlsClientIT {
@@ -67,7 +67,7 @@ final class TlsClientIT {
   TlsClientIT(@TempDir Path folder) throws Exception {
     this.folder = folder;
     authority = new TestCertificates(folder, "ca").sign("node").signRsa("client");
-    foreign = new TestCertificates(folder, "foreign-ca").sign("stranger");
+    foreign = new TestCertificates(folder, "foreign-ca").sign("untrusted");
   }
 
   @BeforeAll
@@ -133,7 +133,7 @@ final class TlsClientIT {
         TrivetClient strange =
             TrivetClient.builder(cluster.endpoints())
                 .trust(authority.authority())
-                .certificate(foreign.certificate("stranger"), foreign.key("stranger"))
+                .certificate(foreign.certificate("untrusted"), foreign.key("untrusted"))
                 .connect();
         TrivetClient clear = TrivetClient.connect(cluster.endpoints())) {
       for (TrivetClient refused : List.of(none, strange, clear)) {

@@ -277,7 +277,7 @@ final class UsersOnThreeNodesIT {
     CommandRun wrong = CommandRun.of("get", "a/cli", "--user", "alice:b", "--endpoints", endpoints);
     CommandRun forbidden =
         CommandRun.of("put", "b", "1", "--user", "alice:a", "--endpoints", endpoints);
-    CommandRun stranger = CommandRun.of("put", "a/cli", "2", "--endpoints", endpoints);
+    CommandRun anonymous = CommandRun.of("put", "a/cli", "2", "--endpoints", endpoints);
 
     assertThat(put.code()).as(put.err()).isZero();
     assertThat(get.out().strip()).isEqualTo("1");
@@ -286,8 +286,8 @@ final class UsersOnThreeNodesIT {
         .contains("invalid user ID or password", "next: check the user's name and password");
     assertThat(forbidden.code()).isEqualTo(6);
     assertThat(forbidden.err()).contains("permission denied");
-    assertThat(stranger.code()).isEqualTo(6);
-    assertThat(stranger.err()).contains("user name is empty", "next: authenticate with");
+    assertThat(anonymous.code()).isEqualTo(6);
+    assertThat(anonymous.err()).contains("user name is empty", "next: authenticate with");
   }
 
   private void addUser(String name, String password, String role) {

@@ -179,7 +179,7 @@ final class FileProgram implements AutoCloseable {
     compare(read, read.length, file.content);
   }
 
-  /** Compares all names and all that they hold; the directory may be mounted anew. */
+  /** Compares all names and all that they hold; the directory may be mounted again. */
   void compareAll() throws IOException {
     try (Stream<Path> found = Files.list(directory)) {
       assertThat(found.map(path -> path.getFileName().toString()))

@@ -210,8 +210,8 @@ final class LostMountIT extends MountedVolumes {
 
     mount.close();
 
-    try (VolumeMount anew = mount()) {
-      assertThat(anew.isFenced()).isFalse();
+    try (VolumeMount again = mount()) {
+      assertThat(again.isFenced()).isFalse();
     }
   }
 

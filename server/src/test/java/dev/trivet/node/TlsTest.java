@@ -57,7 +57,7 @@ final class TlsTest {
     this.folder = folder;
     authority =
         new TestCertificates(folder, "ca").sign("n1").signRsa("n2").sign("n3").sign("client");
-    foreign = new TestCertificates(folder, "foreign-ca").sign("stranger");
+    foreign = new TestCertificates(folder, "foreign-ca").sign("untrusted");
     former = new TestCertificates(folder, "former-ca").sign("leaver");
   }
 
@@ -110,14 +110,14 @@ final class TlsTest {
             ForeignProgram.CURL,
             List.of("-sS", "-m", "20", "--cacert", authority.authority().toString()),
             List.of("https://" + client(0) + "/version"));
-    Said stranger = curl("stranger", "/version");
+    Said untrusted = curl("untrusted", "/version");
     Said clear =
         Said.by(
             ForeignProgram.CURL, List.of("-sS", "-m", "20", "http://" + client(0) + "/version"));
     Said distrustful = etcdctl("client", foreign, "get", "a");
 
     assertThat(none.status()).isNotZero();
-    assertThat(stranger.status()).isNotZero();
+    assertThat(untrusted.status()).isNotZero();
     assertThat(clear.status()).isNotZero();
     assertThat(distrustful.status()).isNotZero();
   }
@@ -127,7 +127,7 @@ final class TlsTest {
     Certificates strange =
         Certificates.read(
             new TlsFiles(
-                foreign.certificate("stranger"), foreign.key("stranger"), authority.authority()),
+                foreign.certificate("untrusted"), foreign.key("untrusted"), authority.authority()),
             InstantSource.system());
     String raft = founders.getFirst().addresses().raft();
 
@@ -138,7 +138,7 @@ final class TlsTest {
         .isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(refusal(PeerTrust.NONE)).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(shakes(raft, "client")).isTrue();
-    assertThat(shakes(raft, "stranger")).isFalse();
+    assertThat(shakes(raft, "untrusted")).isFalse();
   }
 
   @Test

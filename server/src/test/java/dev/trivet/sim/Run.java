@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a plan, from the start of three empty nodes to a cluster that is whole again. */
+/** One run of a plan, from the start of three empty nodes to a cluster that is healthy again. */
 final class Run {
   /** Longer than renewals are tried, an election and a lease's time together. */
   private static final long QUIET_MILLIS = 11_000;

@@ -34,7 +34,7 @@ final class AuthCommandMaker {
     this.requests = new RequestMaker(random);
   }
 
-  /** Mostly somebody whose token is as new as the revision. */
+  /** Usually a user whose token is as new as the revision. */
   Command asked(Command command, long revision) {
     if (random.nextInt(12) == 0) {
       return command;

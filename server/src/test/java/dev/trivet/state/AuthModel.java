@@ -63,20 +63,20 @@ final class AuthModel {
       }
       case LEASE_GRANT -> user(asker);
       case LEASE_REVOKE, LEASE_RENEW -> {
-        ErrorCode stranger = user(asker);
+        ErrorCode userError = user(asker);
         long id =
             command.hasLeaseRevoke()
                 ? command.getLeaseRevoke().getID()
                 : command.getLeaseRenew().getID();
         List<Touch> touches = new ArrayList<>();
         collect(id, keysOnLease, touches);
-        yield stranger == null && !isRoot(asker) ? first(asker, touches) : stranger;
+        yield userError == null && !isRoot(asker) ? first(asker, touches) : userError;
       }
       default -> admin(asker);
     };
   }
 
-  /** Why somebody may not read a range; null: it may. */
+  /** Why a user may not read a range, or null if allowed. */
   @Nullable ErrorCode judgeRead(Asker asker, ByteString key, ByteString end) {
     return isEnabled ? keys(asker, new Touch(Permission.Type.READ, key, end)) : null;
   }

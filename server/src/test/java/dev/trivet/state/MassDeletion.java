@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * How much processor time the apply thread needs to end a lease with very many keys, and to delete
- * a large range. A program of its own: {@code java -cp ... dev.trivet.state.MassDeletion [KEYS
+ * How much CPU time the apply thread needs to end a lease with very many keys, and to delete a
+ * large range. A program of its own: {@code java -cp ... dev.trivet.state.MassDeletion [KEYS
  * [ROUNDS]]}. The fastest and the middle round count: the first ones compile.
  */
 public final class MassDeletion {

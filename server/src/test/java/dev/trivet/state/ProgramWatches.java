@@ -317,7 +317,7 @@ final class ProgramWatches {
       return wanted;
     }
 
-    /** Whether somebody waits for a future revision, and so the stream with its progress. */
+    /** Whether a watch waits for a future revision, which delays the stream's progress. */
     boolean isAhead() {
       return watchers.values().stream().anyMatch(each -> each.first - 1 > keys.revision());
     }

@@ -105,7 +105,7 @@ public final class EtcdComparison implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (Files.exists(folder)) {
-      throw new IllegalArgumentException(folder + " is there already: choose another --folder");
+      throw new IllegalArgumentException(folder + " already exists; choose another --work-dir");
     }
     String obstacle = Software.ETCD.obstacle();
     if (!obstacle.isEmpty()) {

@@ -26,7 +26,7 @@ final class ProxyNetwork implements Network, AutoCloseable {
   private static final int BACKLOG = 200;
 
   private final List<LocalNode> nodes;
-  private final List<ServerSocket> doors = new ArrayList<>();
+  private final List<ServerSocket> listeners = new ArrayList<>();
   private final Set<Pipe> pipes = ConcurrentHashMap.newKeySet();
   private final AtomicLong touched = new AtomicLong();
 
@@ -56,19 +56,19 @@ final class ProxyNetwork implements Network, AutoCloseable {
 
   /** Accepts connections at a node's known address and forwards them to its listen address. */
   void listen(LocalNode to, String known, String own, int port) throws IOException {
-    ServerSocket door = new ServerSocket();
-    door.setReuseAddress(true);
-    door.bind(new InetSocketAddress(InetAddress.getByName(known), port), BACKLOG);
-    doors.add(door);
+    ServerSocket listener = new ServerSocket();
+    listener.setReuseAddress(true);
+    listener.bind(new InetSocketAddress(InetAddress.getByName(known), port), BACKLOG);
+    listeners.add(listener);
     Thread.ofVirtual()
         .name("proxy-" + known + ":" + port)
-        .start(() -> accept(door, to, new InetSocketAddress(own, port)));
+        .start(() -> accept(listener, to, new InetSocketAddress(own, port)));
   }
 
-  private void accept(ServerSocket door, LocalNode to, InetSocketAddress target) {
-    while (!door.isClosed()) {
+  private void accept(ServerSocket listener, LocalNode to, InetSocketAddress target) {
+    while (!listener.isClosed()) {
       try {
-        Socket caller = door.accept();
+        Socket caller = listener.accept();
         Thread.ofVirtual().start(() -> connect(caller, to, target));
       } catch (IOException _) {
         // Closed, or a caller that is gone already.
@@ -180,8 +180,8 @@ final class ProxyNetwork implements Network, AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (ServerSocket door : doors) {
-      door.close();
+    for (ServerSocket listener : listeners) {
+      listener.close();
     }
     pipes.forEach(Pipe::close);
   }

@@ -45,7 +45,7 @@ final class DamageFaults {
                 "torn-tail", "the log ends in an entry that is half written", DamageFaults::tear),
             FaultKind.of(
                     "old-copy",
-                    "a node's folder is replaced by a copy of before, and another node is down",
+                    "a node's data directory is replaced by an older copy, and another node is down",
                     DamageFaults::restoreOld)
                 .lasting(Duration.ofSeconds(6))
                 .onlyWhenNamed())
@@ -94,7 +94,7 @@ final class DamageFaults {
                               Traces.first(victim, begin, COMPLAINT))),
               () -> {
                 if (isReplaced) {
-                  Members.admitAnew(scene, victim);
+                  Members.readmit(scene, victim);
                 }
               });
         });
@@ -179,7 +179,7 @@ final class DamageFaults {
             new Evidence(true, "old copy in place; node " + (isBack ? "serves" : "does not serve")),
         () -> {
           other.start();
-          Members.admitAnew(scene, victim);
+          Members.readmit(scene, victim);
         });
   }
 

@@ -58,7 +58,7 @@ final class LaggingReplacement {
                         victim.name(),
                         isRemoved ? "removed after they were fetched" : "never removed")),
         () -> {
-          Members.admitAnew(scene, victim.local());
+          Members.readmit(scene, victim.local());
           readAndDeleteBlobs(victim);
         });
   }

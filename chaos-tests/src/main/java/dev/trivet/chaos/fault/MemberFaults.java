@@ -47,7 +47,7 @@ final class MemberFaults {
             .ofTrivet(),
         FaultKind.of(
                 "disk-wiped",
-                "a node loses its folder and is admitted anew",
+                "a node loses its data directory and is added again",
                 scene -> wipe(scene, scene.any().local()))
             .ofTrivet(),
         FaultKind.of(
@@ -116,7 +116,7 @@ final class MemberFaults {
     return Inflicted.on(
         List.of(victim),
         () -> new Evidence(hasEnded, "removed, " + (hasEnded ? "ended by itself" : "still there")),
-        () -> Members.admitAnew(scene, victim));
+        () -> Members.readmit(scene, victim));
   }
 
   private static Inflicted wipe(Scene scene, LocalNode victim)
@@ -128,7 +128,7 @@ final class MemberFaults {
     return Inflicted.on(
         List.of(victim),
         () -> new Evidence(before > 0 && after == 0, before + " files -> " + after),
-        () -> Members.admitAnew(scene, victim));
+        () -> Members.readmit(scene, victim));
   }
 
   private static long files(Path folder) throws IOException {

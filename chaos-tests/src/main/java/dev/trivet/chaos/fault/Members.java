@@ -30,7 +30,7 @@ final class Members {
   private Members() {}
 
   /** Wipes a node and makes it a voter again, as a new incarnation with the same name. */
-  static void admitAnew(Scene scene, LocalNode node) throws IOException, InterruptedException {
+  static void readmit(Scene scene, LocalNode node) throws IOException, InterruptedException {
     if (node.isRunning()) {
       node.kill();
     }
@@ -39,7 +39,7 @@ final class Members {
     try (TrivetClient client = others(scene, node)) {
       // Its previous incarnation may still be a voter, and has the same name.
       String own =
-          await(client, node, "waits at the door", member -> isRole(member, WAITING), () -> {})
+          await(client, node, "is waiting to join", member -> isRole(member, WAITING), () -> {})
               .getIncarnation();
       long began = System.nanoTime();
       BooleanSupplier isOverdue = () -> System.nanoTime() - began > FORCE_AFTER_NANOS;

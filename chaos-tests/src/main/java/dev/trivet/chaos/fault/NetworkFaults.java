@@ -26,20 +26,23 @@ final class NetworkFaults {
 
   static List<FaultKind> kinds() {
     return List.of(
-        network("isolate-leader", "the leader and the others do not hear each other", CUTS)
+        network("isolate-leader", "the leader is partitioned from the others", CUTS)
             .with((scene, network) -> isolate(scene, network, scene.leader()))
             .lasting(LONG),
-        network("isolate-follower", "a follower and the others do not hear each other", CUTS)
+        network("isolate-follower", "a follower is partitioned from the others", CUTS)
             .with((scene, network) -> isolate(scene, network, scene.follower())),
-        network("split-all", "no node hears another: there is no majority", CUTS)
+        network("split-all", "every node is isolated, so there is no majority", CUTS)
             .with(NetworkFaults::splitAll),
-        network("leader-mute", "nobody hears the leader, it hears all", CUTS)
+        network("leader-mute", "the leader's outgoing packets are dropped", CUTS)
             .with((scene, network) -> mute(scene, network, scene.leader()))
             .lasting(LONG),
-        network("leader-deaf", "the leader hears nobody, all hear it", CUTS)
+        network("leader-deaf", "the leader's incoming packets are dropped", CUTS)
             .with((scene, network) -> deafen(scene, network, scene.leader()))
             .lasting(LONG),
-        network("bridge", "the leader and a follower are cut, the third hears both", CUTS)
+        network(
+                "bridge",
+                "the leader and a follower are partitioned, and the third reaches both",
+                CUTS)
             .with(NetworkFaults::bridge)
             .lasting(LONG),
         network("disconnect-leader", "the leader loses the nodes' network, and its address", GONE)

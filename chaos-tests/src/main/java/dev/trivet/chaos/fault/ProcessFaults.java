@@ -49,7 +49,7 @@ final class ProcessFaults {
         pause("pause-all-long", Scene::nodes).lasting(BEYOND).onlyWhenNamed(),
         FaultKind.of(
             "pause-cut-leader",
-            "the leader is cut off and stands still, and goes on before it hears the others again",
+            "the leader is isolated and paused, and resumes before the partition ends",
             Set.of(Capability.PAUSES, Capability.PARTITIONS),
             ProcessFaults::pauseCutOff),
         FaultKind.of(

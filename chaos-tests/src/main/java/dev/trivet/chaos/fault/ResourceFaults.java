@@ -81,7 +81,7 @@ final class ResourceFaults {
     long open = openFiles(victim);
     var _ = Programs.run("prlimit", "--pid", pid, "--nofile=" + open + ":");
     long begin = victim.logBytes();
-    StuckClients strangers = StuckClients.at(victim.endpoint(), STUCK / 4);
+    StuckClients stuckClients = StuckClients.at(victim.endpoint(), STUCK / 4);
     return Inflicted.on(
         List.of(victim),
         () -> {
@@ -93,7 +93,7 @@ final class ResourceFaults {
                   .formatted(now, open, victim.isRunning() ? "" : ", ended", said));
         },
         () -> {
-          strangers.close();
+          stuckClients.close();
           if (victim.isRunning()) {
             var _ = Programs.run("prlimit", "--pid", pid, "--nofile=" + before.strip() + ":");
           }
@@ -168,7 +168,7 @@ final class ResourceFaults {
                   .flatMap(process -> process.info().totalCpuDuration().stream())
                   .mapToLong(Duration::toMillis)
                   .sum();
-          return new Evidence(millis > 0, "they took " + millis + " ms of processor time");
+          return new Evidence(millis > 0, "they took " + millis + " ms of CPU time");
         },
         () -> {
           for (Process process : busy) {

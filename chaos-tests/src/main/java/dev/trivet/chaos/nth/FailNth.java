@@ -93,7 +93,7 @@ public final class FailNth implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (Files.exists(folder)) {
-      throw new IllegalArgumentException(folder + " is there already: choose another --folder");
+      throw new IllegalArgumentException(folder + " already exists; choose another --work-dir");
     }
     Steps steps = new Steps(from, last, stride);
     List<Scenario> wanted = new ArrayList<>();

@@ -64,7 +64,7 @@ public final class Planted implements Callable<Integer> {
   @Option(
       names = "--environment",
       paramLabel = "hosts|loopback|auto",
-      description = "As of chaos (${DEFAULT-VALUE}).")
+      description = "As for 'trivet chaos run' (${DEFAULT-VALUE}).")
   private String environment = "auto";
 
   @Option(

@@ -65,7 +65,7 @@ public final class LoneDisk {
     try (Environment environment = Loopback.at(Software.TRIVET, folder, 3, List.of())) {
       String obstacle = environment.obstacle(Set.of(Capability.SHIM));
       if (!obstacle.isEmpty()) {
-        System.err.println("no disk can stand still here: " + obstacle);
+        System.err.println("cannot stall a disk here: " + obstacle);
         System.exit(2);
       }
       environment.startAll();
@@ -101,7 +101,7 @@ public final class LoneDisk {
           away.name(),
           calls,
           troubled.name(),
-          round % 2 == 1 ? "fail" : "stand still",
+          round % 2 == 1 ? "fail" : "stall",
           isAcknowledged ? "ACKNOWLEDGED" : "not acknowledged",
           millis);
       if (isAcknowledged) {

@@ -84,7 +84,7 @@ public final class LostDisks {
       lose(victim);
       String before = voterIncarnation(victim);
       cluster.start(victim);
-      await(victim.name() + " waits at the door", member -> is(member, victim, WAITING));
+      await(victim.name() + " is waiting to join", member -> is(member, victim, WAITING));
       mustNotCount(victim);
       expectRefused("a node that only waits", "promote", victim.name());
       commands.await(LIMIT, "add", victim.name());
@@ -118,7 +118,7 @@ public final class LostDisks {
     Waiting.until(node.name() + " ends", LIMIT, () -> !node.isRunning());
     Folders.deleteTree(node.folder());
     cluster.start(node);
-    await(node.name() + " waits at the door", member -> is(member, node, WAITING));
+    await(node.name() + " is waiting to join", member -> is(member, node, WAITING));
     commands.await(LIMIT, "add", "--learner", node.name());
     await(node.name() + " is a learner", member -> is(member, node, LEARNER));
     commands.await(LIMIT, "promote", node.name());

@@ -127,7 +127,7 @@ public final class StaleReads {
       cluster.awaitReady(READY);
     }
     if (rounds > 1 && judged == 0) {
-      broken.add("no leader that had stood still answered a read that began after the next write");
+      broken.add("no paused leader answered a read that began after the next write");
     }
     return broken;
   }

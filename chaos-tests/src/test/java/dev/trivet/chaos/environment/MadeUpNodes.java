@@ -10,7 +10,7 @@ public final class MadeUpNodes extends Unconnected {
     super(List.of(nodes));
   }
 
-  /** One of them; it runs, stands still and refuses as a test says. */
+  /** One of them; it runs, pauses and fails as a test says. */
   public static final class One implements Node {
     private final String name;
     private final String endpoint;
@@ -82,7 +82,7 @@ public final class MadeUpNodes extends Unconnected {
 
     @Override
     public void pause() throws IOException {
-      refuse("stand still");
+      refuse("pause");
       isStill = true;
     }
 

@@ -44,7 +44,7 @@ final class PowerFaultsTest {
         LocalNode local = node.local();
         assertThat(local.disk().isGone()).as("the disk of " + node.name() + " is gone").isFalse();
         assertThat(local.isRunning()).as(node.name() + " runs").isTrue();
-        assertThat(local.standstill().isThere()).as(node.name() + " stands still").isFalse();
+        assertThat(local.standstill().isThere()).as(node.name() + " is paused").isFalse();
       }
     }
   }

@@ -74,7 +74,7 @@ class ScheduleTest {
       seen.addAll(kinds);
       if (kinds.size() == 2) {
         pairs++;
-        // The network is whole again before nodes have to come back.
+        // The network is healed before nodes must restart.
         assertThat(Faults.isBetween(kinds.getLast())).isTrue();
         assertThat(Faults.isBetween(kinds.getFirst())).isFalse();
         assertThat(MemberFaults.kinds().stream().map(FaultKind::name))

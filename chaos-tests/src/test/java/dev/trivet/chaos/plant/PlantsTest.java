@@ -101,7 +101,7 @@ final class PlantsTest {
         "made up", "nothing", List.of(edit), new Plant.Hunt(List.of(), List.of(), Set.of()));
   }
 
-  /** Loads the nodes' own classes anew, through a transformer. */
+  /** Loads the nodes' own classes again, through a transformer. */
   private static final class EditedClasses extends ClassLoader {
     private final Planting planting;
 

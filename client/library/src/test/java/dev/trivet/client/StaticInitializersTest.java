@@ -27,7 +27,7 @@ final class StaticInitializersTest {
   static final ArchRule noInitializerWantsALockOfGrpc =
       classes()
           .should(haveInitializersWithoutLocks())
-          .because("a program on virtual threads could stand still at its first call");
+          .because("a program on virtual threads could hang at its first call");
 
   private static ArchCondition<JavaClass> haveInitializersWithoutLocks() {
     return new ArchCondition<>(

@@ -20,33 +20,33 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
   private final Supplier<Identity> identity;
   private final Supplier<List<Member>> members;
   private final Supplier<List<Member>> admitting;
-  private final Consumer<Member> door;
+  private final Consumer<Member> joinRequests;
   private final IntSupplier featureLevel;
 
   /**
    * @param members the current configuration as this node knows it; empty while it knows none
    * @param admitting the nodes that this node has started to add
-   * @param door notified of each node that calls
+   * @param joinRequests notified of each node that calls
    * @param featureLevel the cluster's; a node that does not support it cannot wait to join
    */
   public BootstrapService(
       Supplier<Identity> identity,
       Supplier<List<Member>> members,
       Supplier<List<Member>> admitting,
-      Consumer<Member> door,
+      Consumer<Member> joinRequests,
       IntSupplier featureLevel) {
     this.featureLevel = featureLevel;
     this.identity = identity;
     this.members = members;
     this.admitting = admitting;
-    this.door = door;
+    this.joinRequests = joinRequests;
   }
 
   @Override
   public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
-    Member stranger;
+    Member joining;
     try {
-      stranger = MemberForms.read(request.getSelf());
+      joining = MemberForms.read(request.getSelf());
     } catch (IllegalArgumentException e) {
       observer.onError(
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
@@ -54,7 +54,7 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
     }
     try {
       requireSupport(request);
-      door.accept(stranger);
+      joinRequests.accept(joining);
     } catch (TrivetException e) {
       observer.onError(PeerErrors.toStatus(e));
       return;

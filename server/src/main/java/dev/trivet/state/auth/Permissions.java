@@ -210,9 +210,9 @@ public final class Permissions {
   }
 
   private @Nullable ErrorCode judgeLease(long lease, Range range) {
-    ErrorCode stranger = rules.refuseUser(asker);
-    if (stranger != null || rules.refuseRoot(asker) == null) {
-      return stranger;
+    ErrorCode userError = rules.refuseUser(asker);
+    if (userError != null || rules.refuseRoot(asker) == null) {
+      return userError;
     }
     LeaseQueries.Bounds bounds = LeaseQueries.boundsOf(rows, lease);
     if (bounds == null) {

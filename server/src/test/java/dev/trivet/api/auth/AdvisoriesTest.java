@@ -68,12 +68,12 @@ final class AdvisoriesTest {
   @Test
   void cve202633413OnlyTheNecessaryCallsAreOpenWithoutAuthentication() {
     Set<String> open = new TreeSet<>();
-    Channel stranger = cluster.nodes.leader().channel;
+    Channel anonymous = cluster.nodes.leader().channel;
     for (ServiceDescriptor service : services()) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
         if (method.getType() == MethodDescriptor.MethodType.UNARY
             || method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING) {
-          String said = ask(stranger, method);
+          String said = ask(anonymous, method);
           if (!said.equals(ErrorCode.USER_EMPTY.text())) {
             open.add(method.getFullMethodName() + ": " + said);
           }

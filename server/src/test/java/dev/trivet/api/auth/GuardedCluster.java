@@ -42,7 +42,7 @@ public final class GuardedCluster implements AutoCloseable {
     root = as(nodes.leader(), "root");
   }
 
-  /** A channel that says who asks. */
+  /** A channel that is logged in. */
   static Channel as(ApiNode node, String user) {
     return withToken(node, token(node, user, user));
   }

@@ -112,18 +112,18 @@ final class LateRulesTest {
 
   @Test
   void anUnauthenticatedClientGetsNoWatch() throws Exception {
-    Caller stranger = callerOfAWatch();
+    Caller anonymous = callerOfAWatch();
 
-    assertIsRefused(() -> stranger.requireRead(KEY, KEY), ErrorCode.USER_EMPTY);
+    assertIsRefused(() -> anonymous.requireRead(KEY, KEY), ErrorCode.USER_EMPTY);
   }
 
   @Test
   void manyWatchesInARowShareBarriers() throws Exception {
     missed = List.of();
-    Caller stranger = callerOfAWatch();
+    Caller anonymous = callerOfAWatch();
 
     for (int watch = 0; watch < 1_000; watch++) {
-      stranger.requireRead(KEY, KEY);
+      anonymous.requireRead(KEY, KEY);
     }
 
     assertThat(barriers).isBetween(1, 100);
@@ -132,9 +132,9 @@ final class LateRulesTest {
   @Test
   void aNodeThatDoesNotCatchUpWithItsLeaderGivesNoWatch() throws Exception {
     isolation = ErrorCode.OUTCOME_UNKNOWN.exception();
-    Caller stranger = callerOfAWatch();
+    Caller anonymous = callerOfAWatch();
 
-    assertIsRefused(() -> stranger.requireRead(KEY, KEY), ErrorCode.NO_LEADER);
+    assertIsRefused(() -> anonymous.requireRead(KEY, KEY), ErrorCode.NO_LEADER);
   }
 
   @Test

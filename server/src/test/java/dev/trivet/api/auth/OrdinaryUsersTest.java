@@ -63,7 +63,8 @@ final class OrdinaryUsersTest {
   void aLockNeedsReadingAndWritingUnderItsName() {
     LockRequest request = LockRequest.newBuilder().setName(bytes("locks/a")).build();
 
-    assertThatThrownBy(() -> LockGrpc.newBlockingStub(stranger()).lock(request)).hasMessage(NOBODY);
+    assertThatThrownBy(() -> LockGrpc.newBlockingStub(anonymous()).lock(request))
+        .hasMessage(NOBODY);
     AdvisoriesTest.assertDenied(
         () -> LockGrpc.newBlockingStub(userOf("lockless", "others/")).lock(request));
     assertThat(
@@ -128,7 +129,7 @@ final class OrdinaryUsersTest {
   void aCampaignNeedsReadingAndWritingUnderItsName() {
     CampaignRequest request = CampaignRequest.newBuilder().setName(bytes("elections/a")).build();
 
-    assertThatThrownBy(() -> ElectionGrpc.newBlockingStub(stranger()).campaign(request))
+    assertThatThrownBy(() -> ElectionGrpc.newBlockingStub(anonymous()).campaign(request))
         .hasMessage(NOBODY);
     AdvisoriesTest.assertDenied(
         () -> ElectionGrpc.newBlockingStub(userOf("voteless", "others/")).campaign(request));
@@ -141,7 +142,7 @@ final class OrdinaryUsersTest {
         .startsWith("elections/a/");
   }
 
-  private Channel stranger() {
+  private Channel anonymous() {
     return cluster.nodes.leader().channel;
   }
 

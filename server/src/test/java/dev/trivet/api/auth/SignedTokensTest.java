@@ -149,7 +149,7 @@ final class SignedTokensTest {
   @Test
   void whatTheKeyHasNotSignedIsInvalid() throws Exception {
     Jwt claims = new Jwt("root", revision(), Long.MIN_VALUE, Long.MAX_VALUE);
-    JwtKey stranger = KeyFiles.key(files.pairOf("RS256", "other"));
+    JwtKey untrusted = KeyFiles.key(files.pairOf("RS256", "other"));
     JwtKey publicAsSecret =
         JwtKey.Secret.of(JwtMethod.HS256, Files.readAllBytes(files.file("rsa.pub")));
     String right = claims.signedBy(key);
@@ -159,7 +159,7 @@ final class SignedTokensTest {
       assertThat(get(node, right)).isNotNull();
       for (String forged :
           new String[] {
-            claims.signedBy(stranger), claims.signedBy(publicAsSecret), unsigned, "x"
+            claims.signedBy(untrusted), claims.signedBy(publicAsSecret), unsigned, "x"
           }) {
         assertThatThrownBy(() -> get(node, forged)).as(forged).hasMessage(INVALID);
       }

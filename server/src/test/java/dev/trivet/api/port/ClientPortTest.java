@@ -137,7 +137,8 @@ final class ClientPortTest {
   void aCallOfANodeThatServesNothingYetIsSentElsewhereWithTheReason() throws Exception {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (ClientPort closed =
-        new ClientPort(address, null, new NotServingHandler(() -> "waits at the door"), Map.of())) {
+        new ClientPort(
+            address, null, new NotServingHandler(() -> "is waiting to join"), Map.of())) {
       closed.start();
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", closed.port()).usePlaintext().build();
@@ -152,7 +153,7 @@ final class ClientPortTest {
                   assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
                   assertThat(trailers.get(Statuses.ERROR_NAME)).isEqualTo("NO_LEADER");
                   assertThat(trailers.get(Statuses.MESSAGE))
-                      .isEqualTo("waits at the door".getBytes(UTF_8));
+                      .isEqualTo("is waiting to join".getBytes(UTF_8));
                 });
       } finally {
         channel.shutdownNow();

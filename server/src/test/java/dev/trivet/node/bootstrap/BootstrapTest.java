@@ -73,7 +73,7 @@ final class BootstrapTest {
 
     await().atMost(LIMIT).until(() -> wiped.founding.waitsFor().contains("is waiting to join"));
     assertThat(wiped.isMember()).isFalse();
-    assertThat(second.strangers).contains(wiped.founding.identity().self());
+    assertThat(second.joinRequests).contains(wiped.founding.identity().self());
 
     second.admitting.add(wiped.founding.identity().self());
 
@@ -121,7 +121,7 @@ final class BootstrapTest {
     final Bootstrap founding;
     final List<Member> members = new CopyOnWriteArrayList<>();
     final List<Member> admitting = new CopyOnWriteArrayList<>();
-    final List<Member> strangers = new CopyOnWriteArrayList<>();
+    final List<Member> joinRequests = new CopyOnWriteArrayList<>();
     private final PeerServer port;
     private final CompletableFuture<Identity> end = new CompletableFuture<>();
     private final Thread waiting;
@@ -145,7 +145,7 @@ final class BootstrapTest {
                       founding::identity,
                       () -> members,
                       () -> admitting,
-                      strangers::add,
+                      joinRequests::add,
                       () -> 0)));
       waiting = Thread.ofVirtual().start(this::run);
     }

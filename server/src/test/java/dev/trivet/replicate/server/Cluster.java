@@ -125,7 +125,7 @@ public final class Cluster implements AutoCloseable {
   /** Starts a node with a new incarnation, and registers its join request at the leader. */
   public Node newcomer(String name, Node leader) throws IOException {
     Node node = start(member(name));
-    leader.door.introduced(node.self);
+    leader.pendingJoins.introduced(node.self);
     return node;
   }
 

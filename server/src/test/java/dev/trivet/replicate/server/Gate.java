@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * end of the other side with them.
  */
 final class Gate implements AutoCloseable {
-  private final ServerSocket door;
+  private final ServerSocket listener;
   private final InetSocketAddress target;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private volatile boolean isShut;
@@ -30,12 +30,12 @@ final class Gate implements AutoCloseable {
 
   Gate(int port, InetSocketAddress target) throws IOException {
     this.target = target;
-    this.door = new ServerSocket(port, 64, InetAddress.getLoopbackAddress());
+    this.listener = new ServerSocket(port, 64, InetAddress.getLoopbackAddress());
     var _ = Thread.ofVirtual().start(this::accept);
   }
 
   int port() {
-    return door.getLocalPort();
+    return listener.getLocalPort();
   }
 
   /** From now on, all traffic is silently dropped. */
@@ -61,7 +61,7 @@ final class Gate implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    door.close();
+    listener.close();
     closeAll();
   }
 
@@ -75,7 +75,7 @@ final class Gate implements AutoCloseable {
   private void accept() {
     try {
       while (true) {
-        Socket in = door.accept();
+        Socket in = listener.accept();
         sockets.add(in);
         var _ = Thread.ofVirtual().start(() -> connect(in));
       }

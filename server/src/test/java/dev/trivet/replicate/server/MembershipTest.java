@@ -222,7 +222,7 @@ final class MembershipTest {
             1_000_000, 1L << 40, 64 << 20, Duration.ofMillis(300), Duration.ofSeconds(3));
     try (Cluster cluster = Cluster.of(1, folder, replicaTimings)) {
       Node leader = cluster.leader();
-      leader.door.introduced(cluster.member("n8"));
+      leader.pendingJoins.introduced(cluster.member("n8"));
       Writer writer = Writer.start(leader.replica);
 
       assertThatThrownBy(() -> get(leader.replica.add("n8")))
@@ -242,7 +242,7 @@ final class MembershipTest {
       Node removed =
           cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
       var _ = get(leader.replica.propose(command(1)));
-      cluster.nodes.forEach(node -> node.door.introduced(removed.self));
+      cluster.nodes.forEach(node -> node.pendingJoins.introduced(removed.self));
 
       get(leader.replica.remove(removed.self.name()));
 

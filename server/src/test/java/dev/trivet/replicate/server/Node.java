@@ -39,7 +39,7 @@ public final class Node implements AutoCloseable {
   public final ReentrantLock applying = new ReentrantLock();
 
   public final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
-  final PendingJoins door = new PendingJoins();
+  final PendingJoins pendingJoins = new PendingJoins();
   public final Member self;
   private final PeerChannels channels;
   private final String bindHost;
@@ -122,7 +122,7 @@ public final class Node implements AutoCloseable {
                 PeerTrust.NONE),
             new StateMachine(store, _ -> false),
             between.apply(channels),
-            door,
+            pendingJoins,
             new ReplicaObservers(List.of(listener), channels::update, fatal::add),
             replicaTimings);
     server = peerPort();

@@ -33,7 +33,7 @@ final class KeyNode implements AutoCloseable {
   KeyNode(Path folder) {
     store = Store.open(folder, StoreOptions.DEFAULT);
     machine = new StateMachine(store, _ -> true);
-    // Who has not taken leadership is refused what a leader sees to.
+    // A leader's commands are rejected until it has taken leadership.
     apply(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()).build());
   }
 
