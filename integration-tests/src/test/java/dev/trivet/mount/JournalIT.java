@@ -103,7 +103,25 @@ final class JournalIT extends InProcessMounts {
   }
 
   @Test
-  void anFsyncDoesNotWaitForTheUploadOfASharedExtent() {
+  void anFsyncDoesNotAbandonTheUploadOfASharedExtent() {
+    // On a busy machine, an attempt's upload may be too slow.
+    for (int attempt = 1; slices().stream().noneMatch(Slice::hasExtent); attempt++) {
+      assertThat(attempt).as("attempts").isLessThan(20);
+      mount.channel.forgetCalls();
+      CompletableFuture<Void> upload = hold("WriteExtent");
+      for (int i = 0; i < FULL_COMMAND; i++) {
+        put(attempt + "-" + i, bytes(3000));
+      }
+      await().atMost(EVENTUALLY).until(() -> calls("WriteExtent") > 0);
+
+      var _ = mount.state.journal().whenCommitted(mount.state.journal().lastSequence());
+      upload.complete(null);
+      mount.state.changes().drain();
+    }
+  }
+
+  @Test
+  void anFsyncDoesNotWaitForAStalledUploadOfASharedExtent() {
     CompletableFuture<Void> upload = hold("WriteExtent");
     for (int i = 0; i < FULL_COMMAND; i++) {
       put("f" + i, bytes(10_000));

@@ -345,29 +345,6 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  /** Waits for an upload, but no longer than the limit, and not while a caller waits. */
-  void awaitUnlessUrgent(CompletableFuture<?> upload, Duration limit) throws InterruptedException {
-    var _ = upload.whenComplete((_, _) -> wakeSender());
-    lock.lock();
-    try {
-      long left = limit.toNanos();
-      while (left > 0 && !upload.isDone() && !isUrgent()) {
-        left = hasWork.awaitNanos(left);
-      }
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void wakeSender() {
-    lock.lock();
-    try {
-      hasWork.signal();
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** All entries up to the given one are committed, or were tentative and rejected. */
   void advanceTo(long sequence) {
     List<Waiter> released = new ArrayList<>();

@@ -10,8 +10,10 @@ import dev.trivet.proto.files.OperationResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +23,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the small payloads of a batch add up to more than fits inline, they are uploaded as one
  * shared extent while the previous batch is being committed. This only saves work for the cluster:
- * if a caller starts to wait, or the upload is slow or fails, they are sent inline instead.
+ * if a caller already waits, or the upload is slow or fails, they are sent inline instead. An
+ * upload is not abandoned for a later caller, because an unused extent stays on the disks for an
+ * hour.
  */
 final class JournalSender implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(JournalSender.class);
@@ -107,18 +111,20 @@ final class JournalSender implements Runnable {
     }
   }
 
-  private void useSharedExtent(Batch batch) throws InterruptedException {
+  private static void useSharedExtent(Batch batch) throws InterruptedException {
     CompletableFuture<WriteExtentResponse> upload = batch.upload();
     if (upload == null) {
       return;
     }
-    journal.awaitUnlessUrgent(upload, SHARED_UPLOAD_LIMIT);
-    if (upload.state() == Future.State.SUCCESS) {
+    try {
+      WriteExtentResponse extent = upload.get(SHARED_UPLOAD_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
       long offset = 0;
       for (Payload payload : batch.merged().smallPayloads()) {
-        payload.setExtent(upload.resultNow(), offset);
+        payload.setExtent(extent, offset);
         offset += payload.sizeBytes();
       }
+    } catch (ExecutionException | TimeoutException _) {
+      // The payloads stay inline.
     }
   }
 
