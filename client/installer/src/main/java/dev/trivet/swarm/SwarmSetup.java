@@ -160,7 +160,10 @@ final class SwarmSetup {
         .change(
             "remove " + Server.of(node) + ", which is down, from the swarm",
             () -> {
-              session.swarm().updateNode(node.id(), spec -> spec.put("Role", "worker"));
+              // After --force-new-cluster, a former manager has no status and cannot be demoted.
+              if (!node.json().text("ManagerStatus", "Addr").isEmpty()) {
+                session.swarm().updateNode(node.id(), spec -> spec.put("Role", "worker"));
+              }
               session
                   .progress()
                   .await(
