@@ -195,12 +195,14 @@ record Image(String name, String reference) {
     // Saving by name keeps the tag, so that the operator can run commands on that server too.
     boolean isStillNamed =
         source.hasImage(name) && idOf(source, name).equals(idOf(source, present));
+    // The operator may have loaded it already, into a store that gave it another id.
+    boolean wasThere = isStillNamed && target.hasImage(name);
     String loaded = source.transferImage(isStillNamed ? name : present, target);
     if (!byFixedTag().isByFixedTag()) {
       return List.of(loaded);
     }
     tag(target, loaded);
-    return List.of(byFixedTag().reference, loaded);
+    return wasThere ? List.of(byFixedTag().reference) : List.of(byFixedTag().reference, loaded);
   }
 
   @Override
