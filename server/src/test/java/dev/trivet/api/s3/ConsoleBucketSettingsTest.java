@@ -75,7 +75,7 @@ final class ConsoleBucketSettingsTest {
     for (String user : USERS) {
       clients.put(user, node.clientOf(root, user));
       String cookie =
-          post("login", "", "{'name':'%s','password':'p'}".formatted(user))
+          post("login", "", "{'name':'%s','password':'secret-%s'}".formatted(user, user))
               .headers()
               .firstValue("set-cookie")
               .orElseThrow();
