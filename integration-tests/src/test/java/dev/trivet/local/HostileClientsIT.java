@@ -2,9 +2,11 @@ package dev.trivet.local;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.util.JsonFormat;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
@@ -33,6 +35,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that hold on to connections and do not do their part, while another one is served. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -51,6 +55,7 @@ final class HostileClientsIT {
   private static final int LARGE_WRITES = 256;
 
   private static final int LISTED_KEYS = 64;
+  private static final int STUCK_WATCHERS = 100;
 
   /** Together they list 1.6 GiB, four times of what a node has for all it does. */
   private static final int LISTINGS = 100;
@@ -137,6 +142,75 @@ final class HostileClientsIT {
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  /** Each watcher is sent several MiB at once, and all together more than a node has. */
+  @ParameterizedTest
+  @ValueSource(strings = {"grpc", "http"})
+  void manyWatchersThatNeverReadAreDisconnectedWhileAnotherGetsItsEvents(String protocol)
+      throws Exception {
+    RangeRequest all = store(protocol, LISTED_KEYS, LARGE_BYTES);
+    long revision =
+        served.keys().get(ByteString.copyFromUtf8(protocol + "/0")).orElseThrow().getModRevision();
+    WatchRequest request =
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder()
+                    .setKey(all.getKey())
+                    .setRangeEnd(all.getRangeEnd())
+                    .setStartRevision(revision))
+            .build();
+    String json = JsonFormat.printer().print(request);
+    NodeProcess node = cluster.nodes().getFirst();
+    int logStart = Files.readString(node.logFile()).length();
+    List<ManagedChannel> channels = new ArrayList<>();
+    List<SocketChannel> sockets = new ArrayList<>();
+    try {
+      for (int i = 0; i < STUCK_WATCHERS; i++) {
+        if (protocol.equals("grpc")) {
+          WatchGrpc.newStub(newChannel(channels)).watch(new NeverReading<>()).onNext(request);
+        } else {
+          sockets.add(
+              connect(
+                  "POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s"
+                      .formatted(json.length(), json)));
+        }
+      }
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  !node.isRunning()
+                      || Files.readString(node.logFile())
+                          .substring(logStart)
+                          .contains("do not read their responses"));
+
+      var reader = WatchGrpc.newBlockingV2Stub(newChannel(channels)).watch();
+      assertThat(reader.write(request)).isTrue();
+      List<String> keys = new ArrayList<>();
+      while (keys.size() < LISTED_KEYS) {
+        reader
+            .read()
+            .getEventsList()
+            .forEach(event -> keys.add(event.getKv().getKey().toStringUtf8()));
+      }
+      assertThat(keys).doesNotHaveDuplicates().endsWith(protocol + "/" + (LISTED_KEYS - 1));
+      assertOthersAreServed("beside stuck watchers");
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+      close(sockets);
+    }
+    assertThat(Files.readString(node.logFile())).doesNotContain("OutOfMemory");
+  }
+
+  /** The small window keeps unread messages out of this JVM. */
+  private static ManagedChannel newChannel(List<ManagedChannel> channels) {
+    channels.add(
+        NettyChannelBuilder.forTarget(cluster.endpoints().getFirst())
+            .usePlaintext()
+            .flowControlWindow(64 << 10)
+            .build());
+    return channels.getLast();
   }
 
   @Test

@@ -4,7 +4,10 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.state.entry.Change.KeysChanged;
 import java.util.List;
 
-/** Receives a watcher's events. Called only on the dispatcher thread, so it must not block. */
+/**
+ * Receives a watcher's events. Called only on the dispatcher thread, so it must not wait for its
+ * client. It may wait briefly for the node's response memory.
+ */
 public interface WatchSink {
   /**
    * Whether the sink accepts events now. When this changes from false to true, {@link Watch#resume}

@@ -1,5 +1,6 @@
 package dev.trivet.api.http;
 
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -207,8 +208,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Writes a part of a response that the client may leave unread for any time, such as a watch.
    * Thread-safe: Netty counts a write from another thread against the outbound buffer at once.
    */
-  public void writeWithoutTimeout(Object part) {
-    var _ = context().writeAndFlush(part).addListener(_ -> waitingSinceNanos = System.nanoTime());
+  public ChannelFuture writeWithoutTimeout(Object part) {
+    return context().writeAndFlush(part).addListener(_ -> waitingSinceNanos = System.nanoTime());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.trivet.api.port.grpc;
 import dev.trivet.api.port.frames.FrameConnections;
 import dev.trivet.api.port.http.HttpConnections;
 import dev.trivet.api.port.limits.InboundLimits;
+import dev.trivet.api.port.limits.OutboundLimits;
 import dev.trivet.frames.Frames;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -146,7 +147,8 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
       } else if (isGrpc) {
         context.pipeline().addAfter(context.name(), null, grpc.handler());
         context.pipeline().addAfter(context.name(), null, new CoalescedWrites());
-        context.channel().config().setAllocator(new SmallBuffers(context.alloc()));
+        OutboundLimits.Share share = OutboundLimits.PROCESS.shareOf(context.channel());
+        context.channel().config().setAllocator(new SmallBuffers(context.alloc(), share));
         context.fireUserEventTriggered(
             InternalProtocolNegotiationEvent.withAttributes(
                 ready,

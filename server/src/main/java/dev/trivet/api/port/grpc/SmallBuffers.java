@@ -1,5 +1,6 @@
 package dev.trivet.api.port.grpc;
 
+import dev.trivet.api.port.limits.OutboundLimits;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -7,7 +8,8 @@ import io.netty.buffer.UnpooledHeapByteBuf;
 
 /**
  * Allocates buffers for frame headers and short responses on the heap. That is cheaper than pooling
- * them, and {@link CoalescedWrites} copies them anyway. Larger buffers are pooled. Thread-safe.
+ * them, and {@link CoalescedWrites} copies them anyway. Larger buffers are pooled, and those of
+ * messages are counted. Thread-safe.
  */
 final class SmallBuffers extends AbstractByteBufAllocator {
   /** About the minimum heap size of a message that is queued for its client. */
@@ -17,10 +19,12 @@ final class SmallBuffers extends AbstractByteBufAllocator {
   private static final int HEADERS_BYTES = 32;
 
   private final ByteBufAllocator pool;
+  private final OutboundLimits.Share share;
 
-  SmallBuffers(ByteBufAllocator pool) {
+  SmallBuffers(ByteBufAllocator pool, OutboundLimits.Share share) {
     super(true);
     this.pool = pool;
+    this.share = share;
   }
 
   @Override
@@ -35,8 +39,12 @@ final class SmallBuffers extends AbstractByteBufAllocator {
 
   @Override
   public ByteBuf buffer(int bytes, int maxBytes) {
-    return bytes <= SMALL_BYTES
-        ? new UnpooledHeapByteBuf(this, bytes, maxBytes)
+    if (bytes <= SMALL_BYTES) {
+      return new UnpooledHeapByteBuf(this, bytes, maxBytes);
+    }
+    // gRPC requests a fixed capacity for messages.
+    return bytes == maxBytes
+        ? new CountedBuffer(pool.directBuffer(bytes, bytes), share)
         : pool.buffer(bytes, maxBytes);
   }
 

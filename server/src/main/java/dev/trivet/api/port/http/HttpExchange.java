@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.api.http.HttpConnection;
 import dev.trivet.api.http.RequestHandler;
 import dev.trivet.api.port.limits.InboundLimits;
+import dev.trivet.api.port.limits.OutboundLimits;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -90,8 +91,9 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
       whole(TOO_LARGE);
     } else {
       if (expectsContinue) {
-        connection.writeWithoutTimeout(
-            new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+        var _ =
+            connection.writeWithoutTimeout(
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
       }
       if (isStreamed) {
         dispatcher.dispatch(request, ByteString.EMPTY, this);
@@ -255,7 +257,7 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
           isKeepAlive &= hasLength || !isHttp10();
           HttpResponse head = begin(200, contentType, headers);
           HttpUtil.setTransferEncodingChunked(head, !hasLength && !isHttp10());
-          connection.writeWithoutTimeout(head);
+          var _ = connection.writeWithoutTimeout(head);
         });
   }
 
@@ -277,7 +279,10 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
   @Override
   public void piece(ByteString piece) {
     if (!isHead) {
-      connection.writeWithoutTimeout(new DefaultHttpContent(HttpReplies.wrap(piece)));
+      DefaultHttpContent chunk = new DefaultHttpContent(HttpReplies.wrap(piece));
+      OutboundLimits.PROCESS
+          .shareOf(connection.context().channel())
+          .write(piece.size(), () -> connection.writeWithoutTimeout(chunk));
     }
   }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Limits the memory of complete responses that HTTP/1.1 clients have not read, as {@code
  * ResponseBackpressure} does for gRPC. A response beyond the limit is replaced by status 503, which
  * leaves the request's outcome unknown. One response is always sent, however large. Chunked
- * responses are not counted, because their producers observe backpressure.
+ * responses count against the {@code OutboundLimits} instead.
  */
 final class UnreadResponses {
   /** Smaller ones are bounded by the number of connections. */

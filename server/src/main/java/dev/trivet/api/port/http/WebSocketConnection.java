@@ -3,6 +3,7 @@ package dev.trivet.api.port.http;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.port.limits.OutboundLimits;
 import io.grpc.Attributes;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -147,7 +148,10 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
   public void piece(ByteString piece) {
     boolean isLine = !piece.isEmpty() && piece.byteAt(piece.size() - 1) == '\n';
     ByteString line = isLine ? piece.substring(0, piece.size() - 1) : piece;
-    var _ = here().writeAndFlush(new TextWebSocketFrame(HttpReplies.wrap(line)));
+    TextWebSocketFrame frame = new TextWebSocketFrame(HttpReplies.wrap(line));
+    OutboundLimits.PROCESS
+        .shareOf(here().channel())
+        .write(line.size(), () -> here().writeAndFlush(frame));
   }
 
   @Override

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * connections together, exceed their limit, new calls are rejected with {@code TOO_MANY_REQUESTS}.
  * For calls in progress, a read's response is replaced by the same error and a write's by {@code
  * OUTCOME_UNKNOWN}. One response is always sent, however large, and counts for at most half of its
- * connection's limit, so that the client's other calls go on meanwhile. Streamed responses are not
- * counted, because their producers observe backpressure.
+ * connection's limit, so that the client's other calls go on meanwhile. Streamed responses count
+ * only against the {@link OutboundLimits}.
  *
  * <p>Thread-safe.
  */
@@ -69,8 +69,11 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     AtomicLong waiting = call.getAttributes().get(WAITING);
-    if (waiting == null || !call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+    if (waiting == null) {
       return next.startCall(call, headers);
+    }
+    if (!call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+      return next.startCall(new StreamedCall<>(call), headers);
     }
     if (waiting.get() >= connectionBytes || all.get() >= allBytes) {
       close(call, ErrorCode.TOO_MANY_REQUESTS);
@@ -94,6 +97,21 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
 
   private static void close(ServerCall<?, ?> call, ErrorCode code) {
     Statuses.close(call, code.exception("too many unread responses are buffered"));
+  }
+
+  /** Small messages never wait, because the event loop and the apply thread may send them. */
+  private static final class StreamedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    StreamedCall(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    @Override
+    public void sendMessage(A message) {
+      if (message instanceof MessageLite response && response.getSerializedSize() > SMALL_BYTES) {
+        OutboundLimits.PROCESS.awaitRoom();
+      }
+      super.sendMessage(message);
+    }
   }
 
   private final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
