@@ -13,6 +13,7 @@ import dev.trivet.chaos.environment.NodeStatus;
 import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.chaos.fault.Evidence;
 import dev.trivet.chaos.fault.FaultKind;
+import dev.trivet.chaos.fault.Faults;
 import dev.trivet.chaos.fault.Inflicted;
 import dev.trivet.chaos.fault.Scene;
 import dev.trivet.chaos.fault.Schedule;
@@ -170,6 +171,12 @@ final class ChaosRun {
     Recovery.Recovered recovered = recovery.await(limits.recovery());
     if (failure.isEmpty()) {
       failure = recovered.failure();
+    }
+    // The log check cannot see this if another fault of the run explains an exit.
+    if (failure.isEmpty()
+        && recovered.restarts() > 0
+        && step.kinds().stream().allMatch(Faults::isSurvivable)) {
+      failure = "a node exited, which this fault must not cause";
     }
     if (failure.isEmpty()) {
       observeTerms();

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,7 +24,17 @@ public final class Faults {
   private static final Set<String> NEEDING_QUORUM =
       Set.of("power-node-mount", "volume-snapshot", "volume-backup");
 
+  private static final Pattern SURVIVABLE =
+      Pattern.compile(
+          "(pause|clock|slow-sync|volume)-.*|kill-mount|transfer"
+              + "|little-cpu|busy-machine|stuck-clients");
+
   private Faults() {}
+
+  /** Whether this fault gives no node a reason to exit. */
+  public static boolean isSurvivable(FaultKind kind) {
+    return isBetween(kind) || SURVIVABLE.matcher(kind.name()).matches();
+  }
 
   /** All of them, those included that are run only when they are named. */
   public static List<FaultKind> all() {

@@ -4,6 +4,7 @@ import dev.trivet.chaos.environment.Capability;
 import dev.trivet.chaos.environment.ControlGroup;
 import dev.trivet.chaos.environment.ControlGroup.Resource;
 import dev.trivet.chaos.environment.LocalNode;
+import dev.trivet.chaos.environment.Node;
 import dev.trivet.chaos.environment.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -178,9 +179,10 @@ final class ResourceFaults {
   }
 
   private static Inflicted stuck(Scene scene) {
-    StuckClients clients = StuckClients.at(scene.leader().endpoint(), STUCK);
+    Node leader = scene.leader();
+    StuckClients clients = StuckClients.at(leader.endpoint(), STUCK);
     return Inflicted.on(
-        List.of(scene.leader()),
+        List.of(leader),
         () ->
             new Evidence(
                 clients.open() > 0, clients.open() + " of " + 2 * STUCK + " calls open, none read"),
