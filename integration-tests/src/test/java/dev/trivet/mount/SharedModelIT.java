@@ -11,6 +11,7 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.proto.api.ClusterSpace;
+import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.api.VolumeResponse;
 import dev.trivet.proto.files.Rename;
@@ -98,16 +99,19 @@ final class SharedModelIT {
         .hasMessageContaining(SharingProgram.SERVES_LAPSED);
   }
 
-  /** The planted bug: a change counts as acknowledged as soon as it is committed. */
+  /** The planted bug: a write counts as acknowledged as soon as it is committed. */
   @Test
   void anEarlyAcknowledgementIsFound() {
     UnaryOperator<Object> bug =
-        response ->
-            response instanceof ChangeFeed feed
-                ? feed.toBuilder()
-                    .setStatus(feed.getStatus().toBuilder().setSeenByOthers(feed.getPosition()))
-                    .build()
-                : response;
+        response -> {
+          if (!(response instanceof MutateResponse committed)
+              || committed.getOwnChange().getChange().getNamesCount() > 0) {
+            return response;
+          }
+          MutateResponse.Builder changed = committed.toBuilder();
+          changed.getOwnChangeBuilder().setIsPrivate(true);
+          return changed.build();
+        };
     // On a slow machine, a write that does not wait may still take as long as one pause.
     List<Pause> pauses = Collections.nCopies(20, Pause.SHORT_WITH_WRITE);
 
