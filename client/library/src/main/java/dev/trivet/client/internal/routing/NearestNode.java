@@ -15,7 +15,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -29,9 +28,9 @@ import java.util.stream.Stream;
  * Routes calls that any node can serve to the node with the shortest round trip, which is usually
  * the one on the same server. Addresses cannot tell: in an overlay network none is local.
  *
- * <p>Round trips are measured in the background, at most every 30 seconds and only while such calls
- * are made. Calls go to the leader, which is never behind, unless another node is clearly nearer,
- * and after that node has failed a call. Thread-safe.
+ * <p>Round trips are measured in the background, every 30 seconds and only while such calls are
+ * made. Calls go to the leader, which is never behind, unless another node is clearly nearer, and
+ * after that node has failed a call. Thread-safe.
  */
 public final class NearestNode implements ClientInterceptor {
   /** Set to true on calls that any node can serve. Blob transfers need not set it. */
@@ -49,11 +48,6 @@ public final class NearestNode implements ClientInterceptor {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
   private static final int SAMPLES = 8;
-
-  /** A smaller advantage, or one below a tenth, is noise. */
-  private static final long MARGIN_NANOS = 50_000;
-
-  private static final long UNREACHABLE = Long.MAX_VALUE;
 
   private static final Set<String> BLOB_TRANSFERS =
       Set.of(BlobsGrpc.SERVICE_NAME + "/PutBlob", BlobsGrpc.SERVICE_NAME + "/GetBlob");
@@ -81,6 +75,10 @@ public final class NearestNode implements ClientInterceptor {
   private final List<String> endpoints;
   private final LeaderHint hint;
   private final AtomicLong nextProbeNanos = new AtomicLong(System.nanoTime());
+  private final RoundTrips roundTrips = new RoundTrips();
+
+  /** Doubles up to {@link #INTERVAL}, because the first probes of a new JVM are the noisiest. */
+  private volatile long intervalNanos = Duration.ofSeconds(1).toNanos();
 
   /** Empty: the leader. */
   private volatile String nearest = "";
@@ -135,8 +133,7 @@ public final class NearestNode implements ClientInterceptor {
               @Override
               public void onClose(Status status, Metadata trailers) {
                 if (!NOT_THE_NODES_FAULT.contains(status.getCode())) {
-                  nextProbeNanos.set(System.nanoTime() + INTERVAL.toNanos());
-                  nearest = "";
+                  fallBackToLeader();
                 }
                 super.onClose(status, trailers);
               }
@@ -149,35 +146,48 @@ public final class NearestNode implements ClientInterceptor {
   private void maybeProbe() {
     long now = System.nanoTime();
     long due = nextProbeNanos.get();
+    long interval = intervalNanos;
     if (now - due >= 0
         && endpoints.size() > 1
         && !hint.address().isEmpty()
-        && nextProbeNanos.compareAndSet(due, now + INTERVAL.toNanos())) {
-      Thread.ofVirtual().name("trivet-nearest").start(this::probe);
+        && nextProbeNanos.compareAndSet(due, now + interval)) {
+      intervalNanos = Math.min(2 * interval, INTERVAL.toNanos());
+      Thread.ofVirtual().name("trivet-nearest").start(() -> probe(now + interval));
     }
   }
 
-  private void probe() {
+  private void probe(long nextDue) {
     String leader = hint.address();
     Map<String, Long> shortest = new LinkedHashMap<>();
-    shortest.put(leader, UNREACHABLE);
-    endpoints.forEach(endpoint -> shortest.put(endpoint, UNREACHABLE));
+    shortest.put(leader, RoundTrips.UNREACHABLE);
+    endpoints.forEach(endpoint -> shortest.put(endpoint, RoundTrips.UNREACHABLE));
     Set<String> responding = new LinkedHashSet<>(shortest.keySet());
     // Interleaved, so that a busy moment affects all alike.
     for (int sample = 0; sample < SAMPLES; sample++) {
       for (String endpoint : List.copyOf(responding)) {
         long nanos = roundTripNanos(endpoint);
         shortest.merge(endpoint, nanos, Math::min);
-        if (nanos == UNREACHABLE) {
+        if (nanos == RoundTrips.UNREACHABLE) {
           responding.remove(endpoint);
-          shortest.put(endpoint, UNREACHABLE);
+          shortest.put(endpoint, RoundTrips.UNREACHABLE);
         }
       }
     }
-    Map.Entry<String, Long> best =
-        Collections.min(shortest.entrySet(), Map.Entry.comparingByValue());
-    long advantage = shortest.getOrDefault(leader, UNREACHABLE) - best.getValue();
-    nearest = advantage > MARGIN_NANOS + best.getValue() / 10 ? best.getKey() : "";
+    choose(roundTrips.add(shortest, leader), nextDue);
+  }
+
+  /**
+   * Ignores the result of a probe if a call has failed, or another probe began, since its start.
+   */
+  private synchronized void choose(String endpoint, long nextDue) {
+    if (nextProbeNanos.get() == nextDue) {
+      nearest = endpoint;
+    }
+  }
+
+  private synchronized void fallBackToLeader() {
+    nextProbeNanos.set(System.nanoTime() + INTERVAL.toNanos());
+    nearest = "";
   }
 
   private long roundTripNanos(String endpoint) {
@@ -191,7 +201,7 @@ public final class NearestNode implements ClientInterceptor {
       ClientCalls.blockingUnaryCall(connection, HEALTH_CHECK, options, Empty.getDefaultInstance());
       return System.nanoTime() - began;
     } catch (StatusRuntimeException e) {
-      return UNREACHABLE;
+      return RoundTrips.UNREACHABLE;
     }
   }
 }
