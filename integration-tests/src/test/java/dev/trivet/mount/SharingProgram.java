@@ -147,6 +147,8 @@ final class SharingProgram implements AutoCloseable {
   void finish() {
     List.copyOf(handles).forEach(this::close);
     mounts.forEach(this::check);
+    // A mount that is alone releases files through its journal, which has no timer in these tests.
+    mounts.forEach(mount -> mount.shared.commitAll());
     long inodes = 1 + directories + files.values().stream().distinct().count();
     node.expireUntil(() -> node.client().volumes().get(volume).getInodeCount() == inodes);
   }
