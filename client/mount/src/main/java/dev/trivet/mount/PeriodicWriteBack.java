@@ -24,7 +24,7 @@ final class PeriodicWriteBack implements AutoCloseable {
   private final VolumeFileSystem fileSystem;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread =
-      Thread.ofPlatform().daemon().name("volume-write-back").unstarted(this::runUntilClosed);
+      Thread.ofVirtual().name("volume-write-back").unstarted(this::runUntilClosed);
 
   PeriodicWriteBack(VolumeFileSystem fileSystem) {
     this.fileSystem = fileSystem;

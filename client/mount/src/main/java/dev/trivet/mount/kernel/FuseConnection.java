@@ -135,7 +135,7 @@ public final class FuseConnection implements AutoCloseable {
     handler.connected(channel);
     readers.keepReading();
     watcher.start();
-    Thread.ofPlatform().name("fuse-closer").daemon().start(this::finish);
+    Thread.ofVirtual().name("fuse-closer").start(this::finish);
   }
 
   private void awaitPageWrites() {
