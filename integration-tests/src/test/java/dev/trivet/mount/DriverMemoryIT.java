@@ -14,13 +14,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The volume driver with the sizes that the image gives it in its container. */
+/** The volume driver with the memory limit and the JVM sizes of its container. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class DriverMemoryIT {
@@ -59,11 +60,15 @@ final class DriverMemoryIT {
 
   private final List<Process> processes = new ArrayList<>();
   private long peakMib;
+  private @Nullable MemoryCgroup cgroup;
 
   @AfterEach
   void stop() {
     processes.forEach(Process::destroyForcibly);
     MountableMachine.detachBelow(folder);
+    if (cgroup != null) {
+      cgroup.close();
+    }
   }
 
   @Test
@@ -92,7 +97,7 @@ final class DriverMemoryIT {
       }
       await().atMost(PATIENCE).until(() -> !sample(driver) || !load.isAlive());
 
-      System.err.println("peak resident memory of the driver: " + peakMib + " MiB");
+      System.err.println("peak anonymous memory of the driver: " + peakMib + " MiB");
       assertThat(driver.isAlive()).isTrue();
       assertThat(load.waitFor()).isZero();
       assertThat(peakMib).isBetween(1L, LIMIT_MIB - 1L);
@@ -103,8 +108,8 @@ final class DriverMemoryIT {
   private boolean sample(Process driver) throws IOException {
     if (driver.isAlive()) {
       for (String line : Files.readAllLines(Path.of("/proc/" + driver.pid() + "/status"))) {
-        if (line.startsWith("VmHWM:")) {
-          peakMib = Long.parseLong(line.replaceAll("\\D", "")) >> 10;
+        if (line.startsWith("RssAnon:")) {
+          peakMib = Math.max(peakMib, Long.parseLong(line.replaceAll("\\D", "")) >> 10);
         }
       }
     }
@@ -117,8 +122,11 @@ final class DriverMemoryIT {
             "@../deploy/jvm/mount.args",
             "-Xmx128m",
             "-XX:MaxDirectMemorySize=96m",
+            "-XX:ArchiveRelocationMode=0",
             "-XX:TrimNativeHeapInterval=5000");
-    List<String> command = new ArrayList<>(LocalCluster.java(flags));
+    cgroup = new MemoryCgroup((long) LIMIT_MIB << 20);
+    List<String> command = new ArrayList<>(cgroup.commandPrefix());
+    command.addAll(LocalCluster.java(flags));
     command.addAll(List.of(LocalCluster.MAIN, "volume-plugin"));
     command.add("--endpoints=" + String.join(",", cluster.endpoints()));
     command.add("--socket=" + folder.resolve("trivet.sock"));
