@@ -22,8 +22,11 @@ public final class Containers implements Environment {
   /** Below the range of ports of outgoing connections. */
   private static final int FIRST_PORT = 23_801;
 
+  private static final int FIRST_S3_PORT = 23_901;
+
   private final Map<Capability, String> lacking = new EnumMap<>(Capability.class);
   private final List<ContainerNode> nodes = new ArrayList<>();
+  private final List<String> s3Endpoints = new ArrayList<>();
   private final Path folder;
   private final org.testcontainers.containers.Network peers;
   private final org.testcontainers.containers.Network clients;
@@ -59,6 +62,8 @@ public final class Containers implements Environment {
     }
     for (int i = 0; i < size; i++) {
       String name = "n" + (i + 1);
+      List<Integer> ports = List.of(FIRST_PORT + i, FIRST_S3_PORT + i);
+      s3Endpoints.add(engine + ":" + (FIRST_S3_PORT + i));
       List<String> command =
           List.of(
               "serve",
@@ -68,12 +73,13 @@ public final class Containers implements Environment {
               "--raft=" + name + ":2380",
               "--peer=" + name + ":2381",
               "--client=" + engine + ":" + (FIRST_PORT + i),
+              "--s3=" + s3Endpoints.get(i),
               "--initial=" + String.join(",", founders));
       nodes.add(
           new ContainerNode(
               name,
               engine + ":" + (FIRST_PORT + i),
-              new NodeContainer(image, name, clients, peers, FIRST_PORT + i, command)));
+              new NodeContainer(image, name, clients, peers, ports, command)));
     }
   }
 
@@ -90,6 +96,12 @@ public final class Containers implements Environment {
   @Override
   public List<Node> nodes() {
     return List.copyOf(nodes);
+  }
+
+  /** These nodes always serve S3. */
+  @Override
+  public List<String> enableS3() {
+    return List.copyOf(s3Endpoints);
   }
 
   @Override

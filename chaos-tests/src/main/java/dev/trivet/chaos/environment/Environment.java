@@ -32,7 +32,8 @@ public interface Environment extends AutoCloseable {
    * @throws IllegalArgumentException if this environment cannot do that
    */
   default List<String> enableS3() {
-    throw new IllegalArgumentException("S3 needs the environment loopback or hosts, not " + name());
+    throw new IllegalArgumentException(
+        "the environment " + name() + " does not support S3 workloads");
   }
 
   /** Client addresses of all nodes, host:port. */

@@ -7,7 +7,7 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.AbstractWaitStrategy;
 import org.testcontainers.utility.DockerImageName;
 
-/** The container of a node: in two networks, with the same port inside and outside. */
+/** The container of a node: in two networks, with the same ports inside and outside. */
 final class NodeContainer extends GenericContainer<NodeContainer> {
   private static final long MEMORY_BYTES = 1L << 30;
 
@@ -16,11 +16,16 @@ final class NodeContainer extends GenericContainer<NodeContainer> {
 
   /**
    * @param name by which the others find it in their network
-   * @param clients the network from which the port is published
+   * @param clients the network from which the ports are published
    * @param peers the network of the nodes
    */
   NodeContainer(
-      String image, String name, Network clients, Network peers, int port, List<String> command) {
+      String image,
+      String name,
+      Network clients,
+      Network peers,
+      List<Integer> ports,
+      List<String> command) {
     super(DockerImageName.parse(image));
     this.name = name;
     this.peers = peers;
@@ -34,7 +39,7 @@ final class NodeContainer extends GenericContainer<NodeContainer> {
           }
         });
     waitingFor(new Never());
-    addFixedExposedPort(port, port);
+    ports.forEach(port -> addFixedExposedPort(port, port));
   }
 
   /** Does not wait: the run itself checks whether nodes serve. */
