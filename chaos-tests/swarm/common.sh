@@ -49,7 +49,7 @@ require_programs() {
   ((EUID == 0)) || skip "namespaces need root"
   [[ -c /dev/fuse ]] || skip "there is no /dev/fuse"
   for program in docker dockerd ip iptables mmdebstrap curl openssl nsenter unshare "$@"; do
-    command -v "$program" >/dev/null || skip "$program is not installed; .ci/run lists the packages"
+    command -v "$program" >/dev/null || skip "$program is not installed; CONTRIBUTING.md lists the packages"
   done
   unshare --net --mount --pid --fork true 2>/dev/null || skip "this machine allows no new namespaces"
 }
