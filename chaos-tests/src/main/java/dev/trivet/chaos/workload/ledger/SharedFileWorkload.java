@@ -159,6 +159,24 @@ public final class SharedFileWorkload implements Workload {
   /** Runs before the writers and the faults start. */
   private void pauseWithoutCompetitor() throws IOException, InterruptedException {
     Thread.sleep(SETTLING);
+    if (MountPauses.hasLeases(endpoints)) {
+      expectLapse();
+    } else {
+      expectExpiry();
+    }
+  }
+
+  private void expectExpiry() throws IOException, InterruptedException {
+    if (!MountPauses.untilExpired(process(1).handle(), MOUNTS - 1, volume, endpoints)) {
+      violations.add("the session of a paused mount did not expire");
+    } else if (data(1).resolve("after-expiry").toFile().mkdir()) {
+      violations.add("an expired mount changed the volume");
+    }
+    process(1).close();
+    mount(1);
+  }
+
+  private void expectLapse() throws IOException, InterruptedException {
     if (!MountPauses.untilLapsed(process(1).handle(), volume, endpoints)) {
       violations.add("a paused mount was not shown as lapsed");
     }

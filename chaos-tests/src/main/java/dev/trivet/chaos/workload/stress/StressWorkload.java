@@ -41,6 +41,7 @@ public final class StressWorkload implements HistoryWorkload {
 
   private final String name;
   private final List<String> endpoints;
+  private final boolean hasLeases;
   private final long seed;
   private final Path workDirectory;
   private final StressMounts mounts;
@@ -55,6 +56,7 @@ public final class StressWorkload implements HistoryWorkload {
    */
   public StressWorkload(String name, List<String> endpoints, long seed, Path workDirectory) {
     this.name = name;
+    this.hasLeases = MountPauses.hasLeases(endpoints);
     this.endpoints = List.copyOf(endpoints);
     this.seed = seed;
     this.workDirectory = workDirectory;
@@ -162,6 +164,12 @@ public final class StressWorkload implements HistoryWorkload {
           RESULTS,
           MountPauses.untilFenced(
               mount.process(), directories.get(number), directories.get(1 - number)));
+      report(PROGRESS, mounts.kill(number));
+    } else if (!hasLeases) {
+      teams.forEach(team -> team.expectEndOf(directories.get(number)));
+      if (MountPauses.untilExpired(mount.process(), 0, mount.volume(), endpoints)) {
+        log("the mount has expired");
+      }
       report(PROGRESS, mounts.kill(number));
     } else if (MountPauses.untilLapsed(mount.process(), mount.volume(), endpoints)) {
       log("the mount has lapsed, and must go on");
