@@ -33,6 +33,11 @@ final class Disk {
     return operations.call(work);
   }
 
+  /** For work that takes less time than passing it to another thread. */
+  <T> T callInPlace(Work<T> work) throws IOException {
+    return operations.callInPlace(work);
+  }
+
   /** Disk work that needs a buffer. */
   @FunctionalInterface
   interface BufferedWork<T> {

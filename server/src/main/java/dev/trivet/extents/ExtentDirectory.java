@@ -66,6 +66,14 @@ final class ExtentDirectory {
     return shard(id).resolve(id + DAMAGED);
   }
 
+  /** Throws {@link NoSuchFileException} if the intact file is known to be missing. */
+  void requireExists(ExtentId id) throws IOException {
+    Path file = intact(id);
+    if (disk.callInPlace(() -> Files.notExists(file))) {
+      throw new NoSuchFileException(file.toString());
+    }
+  }
+
   /** Durably creates the directory for an extent's file. */
   void createShard(ExtentId id) {
     Path shard = shard(id);

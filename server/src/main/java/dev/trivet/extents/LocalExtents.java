@@ -150,6 +150,10 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       if (keepOpen) {
         try (OpenExtents.Entry entry = openCached(id, token)) {
+          if (entry.claimPathCheck()) {
+            // A deleted file stays readable while it is open, but is no longer a durable copy.
+            files.requireExists(id);
+          }
           return reading.from(entry.reader());
         }
       }

@@ -3,6 +3,7 @@ package dev.trivet.extents;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.trivet.state.entry.ExtentId;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,6 +18,7 @@ final class OpenExtents {
   private static final int MAX_FILES = 4096;
 
   private static final int DESCRIPTORS_PER_FILE = 8;
+  private static final long PATH_CHECK_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final int limit;
   private final SequencedMap<ExtentId, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
@@ -28,12 +30,24 @@ final class OpenExtents {
     /** Counts the cache and each reader. */
     private final AtomicInteger references = new AtomicInteger(2);
 
+    private volatile long pathCheckedNanos = System.nanoTime();
+
     private Entry(ExtentReader reader) {
       this.reader = reader;
     }
 
     ExtentReader reader() {
       return reader;
+    }
+
+    /** True about once per interval: the caller then checks that the file still exists. */
+    boolean claimPathCheck() {
+      long now = System.nanoTime();
+      if (now - pathCheckedNanos < PATH_CHECK_INTERVAL_NANOS) {
+        return false;
+      }
+      pathCheckedNanos = now;
+      return true;
     }
 
     @Override

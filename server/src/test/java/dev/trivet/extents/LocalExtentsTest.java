@@ -2,6 +2,7 @@ package dev.trivet.extents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -315,6 +317,25 @@ final class LocalExtentsTest {
             });
     assertThat(read.bytes()).isEqualTo(payload);
     assertThat(second.isOpen()).isFalse();
+  }
+
+  @Test
+  void readsOfAnOpenExtentNoticeThatItsFileWasDeleted() throws IOException {
+    LocalExtents local = open();
+    Bytes.store(local, ID, new byte[1]);
+    ExtentReader cached = local.readCached(ID, reader -> reader);
+
+    Files.delete(file());
+
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(
+            () ->
+                assertFails(
+                    ErrorCode.EXTENT_UNAVAILABLE, () -> local.readCached(ID, ExtentReader::size)));
+    assertThat(local.isHere(ID)).isFalse();
+    assertThat(local.damaged()).containsExactly(ID);
+    assertThat(cached.isOpen()).isFalse();
   }
 
   @Test
