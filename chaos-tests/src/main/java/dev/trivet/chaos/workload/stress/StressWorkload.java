@@ -41,7 +41,6 @@ public final class StressWorkload implements HistoryWorkload {
 
   private final String name;
   private final List<String> endpoints;
-  private final boolean hasLeases;
   private final long seed;
   private final Path workDirectory;
   private final StressMounts mounts;
@@ -56,7 +55,6 @@ public final class StressWorkload implements HistoryWorkload {
    */
   public StressWorkload(String name, List<String> endpoints, long seed, Path workDirectory) {
     this.name = name;
-    this.hasLeases = MountPauses.hasLeases(endpoints);
     this.endpoints = List.copyOf(endpoints);
     this.seed = seed;
     this.workDirectory = workDirectory;
@@ -95,12 +93,13 @@ public final class StressWorkload implements HistoryWorkload {
   private void supervise() {
     Random random = new Random(seed + name.hashCode());
     try {
+      boolean hasLeases = MountPauses.hasLeases(endpoints);
       superviseUntil(() -> teams.stream().allMatch(team -> hasMoreChecks(team, 0)));
       superviseFor(Duration.ofSeconds(random.nextInt(10, 20)), () -> false);
       // Even the shortest run includes one crash.
       endMount(random, true);
       while (true) {
-        pauseMount(random);
+        pauseMount(random, hasLeases);
         superviseFor(Duration.ofSeconds(random.nextInt(10, 40)), () -> false);
         if (isStopping || areTeamsFinished()) {
           break;
@@ -145,7 +144,8 @@ public final class StressWorkload implements HistoryWorkload {
   }
 
   /** Pauses a mount within its lease, and then beyond it. Only a shared one has a competitor. */
-  private void pauseMount(Random random) throws IOException, InterruptedException {
+  private void pauseMount(Random random, boolean hasLeases)
+      throws IOException, InterruptedException {
     List<Path> directories = mounts.directories();
     int number = random.nextInt(directories.size());
     WorkloadMount mount = mounts.get(number);
