@@ -1,6 +1,7 @@
 package dev.trivet.local;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.internal.host.MountPrivileges;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 
 /** A volume mounted by a process of its own. Needs root and /dev/fuse. */
 public final class MountProcess implements AutoCloseable {
-  private static final Path FUSE = Path.of("/dev/fuse");
   private static final Duration LIMIT = Duration.ofSeconds(150);
   private static final long POLL_MILLIS = 50;
 
@@ -28,12 +28,7 @@ public final class MountProcess implements AutoCloseable {
 
   /** Why no volume can be mounted here; empty if it can. */
   public static String obstacle() throws IOException {
-    if (!Files.exists(FUSE)) {
-      return FUSE + " does not exist (run 'modprobe fuse')";
-    }
-    return Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)
-        ? ""
-        : "mounting needs root";
+    return MountPrivileges.obstacle();
   }
 
   /**

@@ -197,7 +197,8 @@ public final class NodeProcess {
   }
 
   private void signal(String signal) throws IOException, InterruptedException {
-    int code = new ProcessBuilder("kill", signal, Long.toString(pid())).start().waitFor();
+    // The shell has kill built in, and a minimal system has no such program.
+    int code = new ProcessBuilder("sh", "-c", "kill " + signal + " " + pid()).start().waitFor();
     if (code != 0) {
       throw new IOException("kill " + signal + " " + pid() + " exited with " + code);
     }

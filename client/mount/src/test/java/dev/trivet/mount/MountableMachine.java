@@ -1,9 +1,9 @@
 package dev.trivet.mount;
 
+import dev.trivet.mount.internal.host.MountPrivileges;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Assumptions;
 
@@ -13,9 +13,8 @@ public final class MountableMachine {
 
   /** Skips the test where the kernel would refuse. */
   public static void require() throws IOException {
-    Assumptions.assumeTrue(Files.exists(Path.of("/dev/fuse")), "there is no /dev/fuse");
-    Assumptions.assumeTrue(
-        Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0), "mounting needs root");
+    String obstacle = MountPrivileges.obstacle();
+    Assumptions.assumeTrue(obstacle.isEmpty(), obstacle);
   }
 
   /** Leaves no mount behind, whatever the test did. */
