@@ -40,8 +40,8 @@ final class LauncherCommands {
       customSynopsis = "trivet test [--quick | --system | --all] [MAVEN_ARGUMENT...]",
       description = {
         "Build a source checkout and run its tests.",
-        "--quick runs only the fast in-process tests. --system runs those with browsers,",
-        "third-party clients and crash drills. --all runs every test."
+        "--quick runs only the fast in-process tests. --system runs the slower ones and those",
+        "that need other programs. --all runs every test."
       },
       footer = "Example: trivet test --quick")
   private static final class Test extends Placeholder {

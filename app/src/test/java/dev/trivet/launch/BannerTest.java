@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Tag("system")
 final class BannerTest {
   @Test
   void whatANodeWithACertificateTellsToDoNextIsByTls(@TempDir Path folder) throws Exception {

@@ -29,11 +29,13 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Imports and restores in a cluster whose layout rejects the extents of earlier epochs. */
 @Timeout(300)
+@Tag("system")
 final class FencedUploadsIT {
   private final ApiCluster cluster = new ApiCluster();
   private final TrivetClient client =

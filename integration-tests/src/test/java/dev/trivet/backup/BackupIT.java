@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The backup commands against single nodes. */
 @Timeout(900)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class BackupIT {
   private static final Pattern BLOCK = Pattern.compile("(?s)```sh\\n(.*?)```");
   private static final String EXAMPLE_ENDPOINT = "https://s3.example.com";

@@ -52,12 +52,14 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The CSI services over their sockets, with real mounts: two servers' drivers and one node. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class CsiDriverIT {
   private static final String NAME = "csi.trivet.dev";
   private static final Mode ONCE = Mode.SINGLE_NODE_MULTI_WRITER;

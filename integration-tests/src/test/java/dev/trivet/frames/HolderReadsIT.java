@@ -35,11 +35,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A mount's data path against four nodes, each of which lacks a quarter of the partitions. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("system")
 final class HolderReadsIT {
   private static final int EXTENTS = 48;
   private static final int EXTENT_BYTES = 1000;

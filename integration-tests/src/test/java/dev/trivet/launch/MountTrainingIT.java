@@ -11,8 +11,10 @@ import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 final class MountTrainingIT {
   @Test
   void theTrainingStoresItsFilesThroughTheMountsFileSystem() throws IOException {

@@ -10,10 +10,12 @@ import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code trivet auth enable} against a node in this process. */
+@Tag("system")
 final class AuthEnableIT {
   @Test
   void itListsTheAccessKeysThatAnyoneCouldHaveCreated(@TempDir Path directory) throws Exception {

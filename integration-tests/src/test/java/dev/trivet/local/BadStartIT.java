@@ -3,6 +3,7 @@ package dev.trivet.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.MountableMachine;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -13,7 +14,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import org.assertj.core.api.AbstractStringAssert;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,8 +75,7 @@ final class BadStartIT {
 
   @Test
   void aFolderThatCannotBeWrittenIsNamed() throws Exception {
-    Assumptions.assumeTrue(
-        Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0), "mounting needs root");
+    MountableMachine.require();
     Path readOnly = Files.createDirectory(folder.resolve("read-only"));
     List<String> prefix =
         List.of(

@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Folders of one cluster end up on the servers of another: everything but the data is the same. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class ForeignFolderIT {
   private static final Duration READY = Duration.ofMinutes(2);
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

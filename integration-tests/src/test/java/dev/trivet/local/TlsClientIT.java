@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Our own library and command line at a node that uses TLS and requires client certificates. */
 @Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class TlsClientIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
@@ -161,6 +163,7 @@ final class TlsClientIT {
   /** Without TLS the module cannot: gRPC for Python sends no token in the clear. */
   @Test
   void pythonsClientLogsInAsAUser() throws Exception {
+    Path interpreter = ForeignProgram.pythonWith("etcd3");
     Path script = Files.writeString(folder.resolve("login.py"), LOGIN);
     try (TrivetClient client = client(authority).connect()) {
       var users = AuthGrpc.newBlockingStub(client.channel());
@@ -175,7 +178,7 @@ final class TlsClientIT {
 
     Process python =
         new ProcessBuilder(
-                ForeignProgram.PYTHON.require().toString(),
+                interpreter.toString(),
                 script.toString(),
                 cluster.endpoints().getFirst(),
                 authority.authority().toString(),

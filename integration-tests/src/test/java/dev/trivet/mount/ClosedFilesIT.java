@@ -7,9 +7,11 @@ import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Files that are closed by the end of their program while their data cannot be uploaded. */
+@Tag("system")
 final class ClosedFilesIT extends KernelMounts {
   private static final int BYTES = 1 << 20;
 

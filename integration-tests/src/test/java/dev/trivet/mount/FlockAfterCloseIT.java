@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code LOCK_NB} on one shared mount, after the lock's holder on another has closed the file. */
+@Tag("system")
 final class FlockAfterCloseIT extends KernelMounts {
   /** The most requests that one mount handles at a time. */
   private static final int THREADS = 24;

@@ -31,9 +31,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a mount sends and when, and how it deals with a cluster that is slow or rejects it. */
+@Tag("system")
 final class JournalIT extends InProcessMounts {
   /** This many files, each created and written, fill a command. */
   private static final int FULL_COMMAND = 128;

@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bytes that a running program has stored through a mapping, and that only the kernel has. */
+@Tag("system")
 final class MappedFilesIT extends KernelMounts {
   /** Stores a byte in every other page of 2 MiB. The descriptor is closed first. */
   private static final String STORE =

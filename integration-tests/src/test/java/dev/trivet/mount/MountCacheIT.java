@@ -19,9 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The inode and name cache with directories that are larger than it, and with concurrent calls. */
+@Tag("system")
 final class MountCacheIT extends InProcessMounts {
   private static final int FILES = 6000;
   private static final long CACHE_BYTES = 256 << 10;

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a mount promises to the programs that use it. */
@@ -319,6 +320,7 @@ final class MountedVolumeIT extends MountedVolumes {
   }
 
   @Test
+  @Tag("system")
   void gitWorksOnIt() throws Exception {
     var _ = ForeignProgram.GIT.require();
     try (VolumeMount _ = mount()) {
@@ -332,6 +334,7 @@ final class MountedVolumeIT extends MountedVolumes {
   }
 
   @Test
+  @Tag("system")
   void sqliteWorksOnIt() throws Exception {
     var _ = ForeignProgram.SQLITE.require();
     try (VolumeMount _ = mount()) {

@@ -13,11 +13,13 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Races between a shared mount and its kernel, forced by holding requests back. */
+@Tag("system")
 final class SharedRacesIT extends KernelMounts {
   /** The most requests that one mount handles at a time. */
   private static final int THREADS = 24;

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several kernel mounts of one volume. The calls are in {@code posix/shared.py}. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class SharedVolumeIT {
   private static final Duration LONG_LIFE = Duration.ofMinutes(1);
 
@@ -104,14 +105,12 @@ final class SharedVolumeIT {
     finish(python("cases.py", name + "_again", other));
   }
 
-  @Tag("system")
   @ParameterizedTest
   @ValueSource(strings = {"followed_logs", "own_writes"})
   void aRaceWithTheKernelNeitherHangsNorShowsOutdatedData(String name) throws Exception {
     finish(python("shared.py", name, mount("a"), mount("b")));
   }
 
-  @Tag("system")
   @Test
   void aMountThatIsKilledWhileItDropsPagesEndsAndItsReaderGetsAnError() throws Exception {
     Path doomed = place("killed");
@@ -132,7 +131,6 @@ final class SharedVolumeIT {
     }
   }
 
-  @Tag("system")
   @Test
   void aMountWithThousandsOfDirtyFilesGoesOnWhenTheOtherLeaves() throws Exception {
     runWhileAnotherMountComesAndGoes("many_dirty_files");

@@ -25,12 +25,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots, clones and rollbacks through the command line, real mounts and the driver. */
 @Timeout(value = 480, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class VolumeSnapshotsIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
   private static final int MIB = 1 << 20;

@@ -12,11 +12,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests that do not end: because the cluster is away, or because the mount is stuck. */
+@Tag("system")
 final class WaitingMountIT extends KernelMounts {
   private static String newVolume() {
     return node.newVolume(0, Durability.DURABILITY_FSYNC);

@@ -2,7 +2,6 @@ package dev.trivet.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.proto.accesskeys.AccessKey;
@@ -40,11 +39,7 @@ final class ChildProcess {
   }
 
   static String pythonWithBoto3() {
-    assumeTrue(
-        System.getenv("CI") != null
-            || Files.isDirectory(Path.of("/usr/lib/python3/dist-packages/boto3")),
-        "boto3 is not installed: apt-get install python3-boto3");
-    return ForeignProgram.PYTHON.require().toString();
+    return ForeignProgram.pythonWith("boto3").toString();
   }
 
   /** Returns all that the program printed. Fails the test if its exit code is not 0. */

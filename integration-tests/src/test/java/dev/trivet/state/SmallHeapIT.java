@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link LargeCommands} in a process whose heap is smaller than the data that they cover. */
+@Tag("system")
 final class SmallHeapIT {
   /** Less than any of the large cases needs if it does all its work in one command. */
   private static final long MAX_ROWS = 70_000;
@@ -30,7 +31,6 @@ final class SmallHeapIT {
   }
 
   @Test
-  @Tag("system")
   void noCommandOfLevelThreeExceedsTheLimitOnRows() throws Exception {
     Map<String, Long> rows = run(FeatureLevel.BOUNDED_COMMANDS);
 

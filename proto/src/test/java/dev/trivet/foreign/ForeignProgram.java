@@ -1,5 +1,6 @@
 package dev.trivet.foreign;
 
+import dev.trivet.testing.TestTier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,15 +82,36 @@ public enum ForeignProgram {
    * The program's path.
    *
    * @throws org.opentest4j.TestAbortedException when it is not installed, which skips the test
-   * @throws AssertionError the same where {@code CI} is set and Debian has it
+   * @throws AssertionError the same where {@code CI} is set and Debian has it, and always in a test
+   *     of the default tier
    */
   public Path require() {
+    rejectDefaultTier();
     return require(FOLDERS, System.getenv("CI") != null);
+  }
+
+  /** Python's path, like {@link #require}, if Debian's package of a module is installed too. */
+  public static Path pythonWith(String module) {
+    Path python = PYTHON.require();
+    Assumptions.assumeTrue(
+        System.getenv("CI") != null
+            || Files.isDirectory(Path.of("/usr/lib/python3/dist-packages", module)),
+        module + " is not installed: apt-get install python3-" + module);
+    return python;
   }
 
   /** For tests that can do without it. */
   public boolean isInstalled() {
+    rejectDefaultTier();
     return FOLDERS.stream().anyMatch(folder -> Files.isExecutable(folder.resolve(program)));
+  }
+
+  private void rejectDefaultTier() {
+    if (TestTier.isDefault()) {
+      throw new AssertionError(
+          "the default tier needs only the JDK and Maven, so a test that uses %s needs the tag system or long"
+              .formatted(program));
+    }
   }
 
   Path require(List<Path> folders, boolean isWholeCheck) {

@@ -15,6 +15,13 @@ final class ForeignProgramTest {
   @TempDir private Path folder = Path.of("");
 
   @Test
+  void aTestOfTheDefaultTierCannotUseAProgramEvenIfItIsInstalled() {
+    assertThatThrownBy(ForeignProgram.SETPRIV::require)
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("needs the tag system or long");
+  }
+
+  @Test
   void aTestWhoseProgramIsNotInstalledIsSkippedAndSaysWhatToInstall() {
     assertThatThrownBy(() -> ForeignProgram.ETCDCTL.require(List.of(folder), false))
         .isInstanceOf(TestAbortedException.class)

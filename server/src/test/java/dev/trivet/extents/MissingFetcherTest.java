@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
+@Tag("system")
 final class MissingFetcherTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final byte[] PAYLOAD = Bytes.random(new Random(1), 700_000);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Four nodes with a layout, in which n0, n1 and n2 hold everything at first. */
-@Tag("slow")
+@Tag("system")
 final class SpreadExtentsTest {
   private static final byte[] PAYLOAD = Bytes.random(new Random(1), 5000);
   private static final ExtentId ID = new ExtentId(0xffL << 56 | 1, 1);

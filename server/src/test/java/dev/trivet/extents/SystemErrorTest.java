@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class SystemErrorTest {
   @Test
   void aFullDiskIsRecognizedWhenErrorsAreTranslated() throws Exception {

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@link ModelCluster}. {@code -Dtrivet.seed} repeats one run. */
-@Tag("slow")
+@Tag("system")
 final class LayoutModelTest {
   private static final int SEEDS = Math.ceilDiv(Integer.getInteger("trivet.programs", 300), 10);
 

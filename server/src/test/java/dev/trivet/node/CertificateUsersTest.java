@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node whose clients show certificates; authentication is on, and nobody has a password. */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class CertificateUsersTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 

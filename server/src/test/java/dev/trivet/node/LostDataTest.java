@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
-@Tag("slow")
+@Tag("system")
 final class LostDataTest {
   @Test
   void theVerdictReportsLostDataWithoutAScrubUntilItIsDeleted(@TempDir Path directory)

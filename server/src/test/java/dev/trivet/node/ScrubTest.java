@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Scrubs of three real nodes whose extent files are damaged. */
 @Timeout(300)
-@Tag("slow")
+@Tag("system")
 final class ScrubTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node with little space, alone so that it fills quickly. */
 @Timeout(180)
-@Tag("slow")
+@Tag("system")
 final class SpaceTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three nodes all of whose ports speak TLS, and ask for certificates of one authority. */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class TlsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 

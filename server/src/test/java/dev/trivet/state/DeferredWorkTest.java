@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operations on more slices than one command may visit, compared with feature level 2. */
-@Tag("slow")
+@Tag("system")
 final class DeferredWorkTest {
   /** The slices that one command may visit. */
   private static final int BUDGET = 4096;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-@Tag("slow")
+@Tag("system")
 final class DescendantsTest {
   /** What a run starts, and what that starts in turn, which tells its number. */
   private static final String CHILD = "sleep 40 & echo $!; wait";

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A shell stands for a node: each call of its programs is known. */
-@Tag("slow")
+@Tag("system")
 class ShimTest {
   @TempDir Path home;
   private Path folder;

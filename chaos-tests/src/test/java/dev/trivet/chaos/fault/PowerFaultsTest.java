@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real processes; the folder that stands for a disk is not there while it is cut. */
-@Tag("slow")
+@Tag("system")
 final class PowerFaultsTest {
   private static final String DISK =
       """

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A real node, for accounts are moved by transactions. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("slow")
+@Tag("system")
 final class BankTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 

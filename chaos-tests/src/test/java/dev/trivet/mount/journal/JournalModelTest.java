@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks every {@link Invariant}. {@code -Dtrivet.seed} repeats one random run. */
 @ExtendWith(MutedLog.class)
-@Tag("slow")
+@Tag("system")
 final class JournalModelTest {
   private static final int SEEDS = Integer.getInteger("trivet.programs", 300);
   private static final int WALK_STEPS = 300;

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Tag("system")
 final class WatchBenchTest {
   @Test
   void aPutThatFailsEndsNeitherTheLoadNorIsItMissed() throws Exception {

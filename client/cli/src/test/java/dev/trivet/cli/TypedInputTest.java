@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Endpoints, settings, passwords and durations as people type them and editors save them. */
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class TypedInputTest {
   private static final Map<String, String> PATIENT = Map.of("TRIVET_TIMEOUT", "60");
   private static final InetSocketAddress ANY_PORT =

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Leases at a node that has bad moments. */
-@Tag("slow")
+@Tag("system")
 final class KeptLeasesTest {
   private final UnsteadyLeases leases = new UnsteadyLeases();
   private SmallNode node;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** How the client handles DNS names that appear, disappear and change address. */
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class NamesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String HERE = "127.0.0.1";

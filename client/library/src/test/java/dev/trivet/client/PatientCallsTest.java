@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** How long calls are retried if no node responds, or if all nodes reject them. */
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class PatientCallsTest {
   private static final String NOBODY = "127.0.0.1:1";
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Docker takes any error of Get for "no such volume", and then creates an empty local one. */
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class KnownVolumesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

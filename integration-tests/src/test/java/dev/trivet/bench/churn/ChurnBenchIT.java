@@ -38,7 +38,9 @@ final class ChurnBenchIT {
 
   @AfterEach
   void stop() {
-    etcd.close();
+    if (etcd != null) {
+      etcd.close();
+    }
   }
 
   @Test

@@ -20,10 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Against a real etcd: another implementation of the protocol than ours. */
+@Tag("system")
 final class WireConnectionIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
@@ -42,8 +44,12 @@ final class WireConnectionIT {
 
   @AfterEach
   void end() {
-    client.close();
-    etcd.close();
+    if (client != null) {
+      client.close();
+    }
+    if (etcd != null) {
+      etcd.close();
+    }
   }
 
   @Test

@@ -22,12 +22,14 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The controller's steps, one at a time, between an in-memory Kubernetes API and a real node. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class StorageControllerIT {
   private static final String DRIVER = "csi.trivet.dev";
   private static final String CLASSES = "/apis/storage.k8s.io/v1/storageclasses";

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class AuditTest {
   @Test
   void administrativeAndDestructiveCallsAreRecordedWithoutSecrets() throws Exception {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Who may manage access keys, and how long a key lives. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class AccessKeysTest {
   private final GuardedCluster cluster;
   private final AccessKeysBlockingStub root;

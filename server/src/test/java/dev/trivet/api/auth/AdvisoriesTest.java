@@ -57,7 +57,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The vulnerabilities that etcd fixed in 2026, by advisory number, and related cases. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class AdvisoriesTest {
   private final GuardedCluster cluster;
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Users whose passwords another program has hashed. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class ForeignHashesTest {
   /** Published with bcrypt libraries as what "abc" and the alphabet make. */
   private static final String ABC = "$2a$06$If6bvum7DFjUnE9p2uDeDu0YHzrHM6tf.iqN8.yx.jNN1ILEf7h0i";

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class JwtTest {
   private static final Jwt ALICE = new Jwt("alice \"ü\"", 7, Long.MIN_VALUE, 2_000_000_000_000L);
   private static final String CLAIMS = "{\"username\":\"alice\",\"revision\":7,\"exp\":2000000000}";

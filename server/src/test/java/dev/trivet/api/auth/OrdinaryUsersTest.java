@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What users other than root may do in addition to reading and writing keys. */
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class OrdinaryUsersTest {
   private static final String NOBODY = "INVALID_ARGUMENT: etcdserver: user name is empty";
 

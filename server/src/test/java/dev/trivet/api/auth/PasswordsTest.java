@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 final class PasswordsTest {
   @Test
   void aFloodFromOneAddressDoesNotKeepAnotherFromLoggingIn() throws Exception {

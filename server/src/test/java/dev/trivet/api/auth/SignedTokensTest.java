@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three nodes whose tokens are signed; the third has no private key. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class SignedTokensTest {
   private static final long SOON_MILLIS = 3_000;
   private static final String OLD = "INVALID_ARGUMENT: etcdserver: revision of auth store is old";

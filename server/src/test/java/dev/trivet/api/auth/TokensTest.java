@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(GuardedCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class TokensTest {
   private final GuardedCluster cluster;
 

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Invalid requests get a clear error, and other clients are still served. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class BadInputTest {
   /** Tags of a field 15 that is a group. */
   private static final byte START_GROUP = 15 << 3 | 3;

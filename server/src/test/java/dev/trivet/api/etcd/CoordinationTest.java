@@ -45,7 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class CoordinationTest {
   private static final long WAIT_SECONDS = 30;
 

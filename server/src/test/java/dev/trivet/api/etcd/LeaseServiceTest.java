@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class LeaseServiceTest {
   private static final int RENEWALS = 100;
   private static final int LEASES = 150;

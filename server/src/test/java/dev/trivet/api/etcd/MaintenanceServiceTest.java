@@ -49,7 +49,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class MaintenanceServiceTest {
   private final ApiCluster cluster;
   private final KVGrpc.KVBlockingStub keys;

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What a node does that has lost the others. */
 @Timeout(180)
-@Tag("slow")
+@Tag("system")
 final class MinorityTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

@@ -17,6 +17,7 @@ import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Clients that open a stream and do not read it. */
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
+@Tag("system")
 final class SlowWatcherTest {
   private static final int PUTS = 150;
   private static final int VALUE_BYTES = 100_000;

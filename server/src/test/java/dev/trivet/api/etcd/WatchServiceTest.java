@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class WatchServiceTest {
   private final KVGrpc.KVBlockingStub keys;
   private final KVGrpc.KVBlockingStub follower;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class JsonStreamsTest {
   private static final Pattern WATCHES = Pattern.compile("(?m)^trivet_watches ([0-9.]+)$");
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(180)
-@Tag("slow")
+@Tag("system")
 final class ClusterEventsTest {
   @Test
   void alarmsElectionsAndLostMembersAreReportedEvenWithoutAQuorum() throws Exception {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-@Tag("slow")
+@Tag("system")
 final class MonitoringTest {
   @AutoClose private final MonitoredNode node = new MonitoredNode();
 

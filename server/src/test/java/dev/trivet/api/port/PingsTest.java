@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Pings of HTTP/2 on a connection without a call, frame by frame. Source: RFC 9113. */
 @Timeout(60)
-@Tag("slow")
+@Tag("system")
 final class PingsTest {
   private static final int SETTINGS = 4;
   private static final int PING = 6;

@@ -36,7 +36,7 @@ import software.amazon.awssdk.services.s3.model.LifecycleRule;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** The console's bucket settings, compared with what S3 does for the same user. */
-@Tag("slow")
+@Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ConsoleBucketSettingsTest {
   private static final List<String> USERS = List.of("owner", "writer", "unprivileged");

@@ -31,7 +31,7 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /** Requests that no SDK would send, and slow ones. The bucket is public, so none is signed. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class S3RawRequestsTest {
   private static final String FORM = "Content-Type: multipart/form-data; boundary=cut";
   private static final int SLOW_UPLOADS = 100;

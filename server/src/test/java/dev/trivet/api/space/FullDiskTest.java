@@ -62,7 +62,7 @@ import org.junit.jupiter.api.Timeout;
 /** Three nodes whose disks report as much free space as the test says. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("system")
 final class FullDiskTest {
   private static final long HARD_LIMIT = 64 << 20;
   private static final long SOFT_LIMIT = HARD_LIMIT + (128 << 20);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Tag("system")
 final class CertificatesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands on their way from a follower to the leader. */
-@Tag("slow")
+@Tag("system")
 final class ForwardingTest {
   private static final Member SELF = member("n0", 1);
   private static final Member LEADER = member("n1", 2);

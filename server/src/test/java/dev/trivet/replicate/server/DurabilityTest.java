@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks, by the order of events, that state is on disk before it is sent to a peer. */
-@Tag("slow")
+@Tag("system")
 final class DurabilityTest {
   private static final RaftPeerId SELF = RaftPeerId.valueOf("n0@0000000000000001");
 

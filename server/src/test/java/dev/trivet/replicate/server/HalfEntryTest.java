@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node whose process ended while it wrote a large entry in parts. */
-@Tag("slow")
+@Tag("system")
 final class HalfEntryTest {
   private static final StoreOptions TINY = new StoreOptions(1 << 20, 1 << 20, 16, 1 << 10, 0);
 

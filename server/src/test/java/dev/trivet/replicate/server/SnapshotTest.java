@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Tag("system")
 final class SnapshotTest {
   private static final ReplicaTimings SNAPSHOTS_OFTEN =
       new ReplicaTimings(50, 2048, Duration.ofMillis(300));

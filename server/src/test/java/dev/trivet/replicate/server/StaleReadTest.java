@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A leader that Raft's messages no longer reach, while its own questions still reach the others:
  * what makes a lease or a leadership confirmed for another read serve stale values.
  */
-@Tag("slow")
+@Tag("system")
 final class StaleReadTest {
   private static final int ROUNDS = Integer.getInteger("trivet.rounds", 4);
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Entries that would take more memory than there is. */
-@Tag("slow")
+@Tag("system")
 final class LargeEntryTest {
   private static final int KEYS = 18_000;
   private static final long LEASE = 7;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A small request may name large values, and all nodes have them in memory while they apply it. */
-@Tag("slow")
+@Tag("system")
 final class LargeTransactionTest {
   private static final int KEYS = 70;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1 << 20]);

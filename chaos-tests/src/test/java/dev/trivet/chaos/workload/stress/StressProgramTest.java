@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the stress program on a local file system, with and without planted faults. */
-@Tag("slow")
+@Tag("system")
 @Timeout(180)
 final class StressProgramTest {
   private static Path program = Path.of("");
