@@ -486,6 +486,7 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${trivet.jvm.flags} ${trivet.test.compiler} -Xmx1g</argLine>
             <!-- Tests spend most of their time waiting for elections, leases and disks. -->
             <forkCount>3</forkCount>
@@ -512,6 +513,7 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${trivet.jvm.flags} ${trivet.test.compiler} -Xmx1g</argLine>
             <forkCount>2</forkCount>
             <runOrder>alphabetical</runOrder>

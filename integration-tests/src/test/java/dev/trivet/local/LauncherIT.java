@@ -51,6 +51,22 @@ final class LauncherIT {
   }
 
   @Test
+  void aDistributionStartsAfterAMoveAndIgnoresTheCachesOfItsOldPath() throws Exception {
+    String script =
+        """
+        mkdir -p old/deploy && cp -pRL trivet lib *.aot old && cp -R deploy/jvm old/deploy
+        echo "$PWD/old/lib" >old/aot-origin
+        cache() { TRIVET_JVM_OPTIONS=-XX:+PrintCommandLineFlags "$1/trivet" version | grep -c AOTCache; }
+        cache old
+        mv old 'new place'
+        cache 'new place'
+        'new place/trivet' version
+        """;
+
+    assertThat(run(Map.of(), "cd " + folder + " || exit\n" + script)).startsWith("1\n0\ntrivet ");
+  }
+
+  @Test
   void argumentsKeepTheirLettersWithoutALocaleOfUtf8() throws Exception {
     String script =
         LETTERS + "trivet put $a 1 && trivet put $o 2 && trivet get $a && trivet get $o $o$o";
