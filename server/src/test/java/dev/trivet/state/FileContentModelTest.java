@@ -52,10 +52,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Holes, reservations, copies, extended attributes and unnamed files, against a model. */
+@Tag("system")
 final class FileContentModelTest {
   private static final int PROGRAMS = 6;
   private static final int STEPS = 400;

@@ -23,10 +23,12 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Random programs of blob commands, made from a seed, against {@link ObjectModel}. */
+@Tag("system")
 final class ObjectModelTest {
   private static final int PROGRAMS = 8;
   private static final int STEPS = 300;

@@ -20,10 +20,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Numbered requests that come again and again, made from a seed. */
+@Tag("system")
 final class RequestModelTest {
   private static final int PROGRAMS = 15;
   private static final int REQUESTS = 80;

@@ -36,10 +36,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of random key spaces, restored row by row in any order, some rows twice. */
+@Tag("system")
 final class RestoreModelTest {
   private static final List<Table> SAME = List.of(Table.CURRENT, Table.REVISIONS, Table.LEASE_KEY);
   private static final List<Counter> AUTH_COUNTERS =

@@ -49,6 +49,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Seeded programs of puts, copies, deletions, multipart uploads and versioning changes, with
  * conditions and quotas, against {@link VersionModel}. Each ends by deleting everything.
  */
+@Tag("system")
 final class VersionModelTest {
   private static final int PROGRAMS = Math.max(12, Integer.getInteger("trivet.programs", 0) / 50);
   private static final int STEPS = 400;
