@@ -41,8 +41,11 @@ public final class FeatureLevel {
   /** Extents that are spread over more than three members. */
   public static final int LAYOUT = 6;
 
+  /** Background work that follows changes, and the other commands and fields of version 0.4. */
+  public static final int LARGE_DATA = 7;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = LAYOUT;
+  public static final int HIGHEST = LARGE_DATA;
 
   private FeatureLevel() {}
 
