@@ -1,5 +1,9 @@
 package dev.trivet.upgrade;
 
+import static org.awaitility.Awaitility.await;
+
+import dev.trivet.chaos.environment.JournalCounters;
+import dev.trivet.local.MountProcess;
 import dev.trivet.local.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,9 +18,9 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * The data directories and backup repositories that the releases wrote, holding {@link SampleData}
- * and {@link LevelTwoData}. Every later version must open them: never replace an archive to make a
- * test pass.
+ * The data directories and backup repositories that the releases wrote, holding {@link SampleData},
+ * {@link LevelTwoData} and {@link LevelSixData}. Every later version must open them: never replace
+ * an archive to make a test pass.
  */
 final class Fixture {
   static final String NODE = "n1";
@@ -60,15 +64,63 @@ final class Fixture {
       SampleData.write(nodes.endpoints());
       if (release != Release.V0_1) {
         LevelTwoData.write(nodes.endpoints());
-        List<String> backup = new ArrayList<>(List.of("backup", "create"));
-        backup.addAll(List.of("--endpoints", ADDRESSES.client(), "--user", "root:root-password"));
-        backup.addAll(repositoryOptions(directory));
-        version.run(directory, backup);
+      }
+      switch (release) {
+        case V0_1 -> nodes.stop(NODE);
+        case V0_2 -> {
+          backUp(version, directory);
+          nodes.stop(NODE);
+        }
+        case V0_3 -> backUpAndCrash(nodes, version, directory);
+      }
+      pack(nodes.get(NODE).folder(), archives.resolve(name("data", release)));
+      if (release != Release.V0_1) {
         pack(directory.resolve("repository"), archives.resolve(name("backup", release)));
       }
-      nodes.stop(NODE);
-      pack(nodes.get(NODE).folder(), archives.resolve(name("data", release)));
     }
+  }
+
+  /** Kills the node while the release's own mount has a journal open. Needs root. */
+  private static void backUpAndCrash(Nodes nodes, Version version, Path directory)
+      throws IOException, InterruptedException {
+    LevelSixData.write(nodes.endpoints());
+    // Otherwise the rows would be only in the Raft log, and a later version would write its own.
+    nodes.restart(NODE, version);
+    List<String> command =
+        new ArrayList<>(List.of("env", "TRIVET_USER=root", "TRIVET_PASSWORD=root-password"));
+    command.addAll(version.command());
+    Path mountPoint = directory.resolve("mount");
+    try (MountProcess mount =
+        MountProcess.start(
+            command,
+            nodes.endpoints(),
+            LevelSixData.VOLUME,
+            mountPoint,
+            directory.resolve("mount.log"))) {
+      mount.awaitMounted();
+      LevelSixData.writePages(mountPoint, LevelSixData.SAVED_FILE).close();
+      backUp(version, directory);
+      long appends = JournalCounters.at(ADDRESSES.client()).appends();
+      // A backup keeps journals closed for a while.
+      await()
+          .atMost(Nodes.LIMIT)
+          .until(
+              () -> {
+                LevelSixData.writePages(mountPoint, "probe").close();
+                Files.delete(mountPoint.resolve("probe"));
+                return JournalCounters.at(ADDRESSES.client()).appends() > appends;
+              });
+      var _ = LevelSixData.writePages(mountPoint, LevelSixData.OPEN_FILE);
+      nodes.get(NODE).kill();
+    }
+  }
+
+  private static void backUp(Version version, Path directory)
+      throws IOException, InterruptedException {
+    List<String> backup = new ArrayList<>(List.of("backup", "create"));
+    backup.addAll(List.of("--endpoints", ADDRESSES.client(), "--user", "root:root-password"));
+    backup.addAll(repositoryOptions(directory));
+    version.run(directory, backup);
   }
 
   private static String name(String kind, Release release) {
@@ -102,7 +154,8 @@ final class Fixture {
       for (Path path : paths.skip(1).sorted().toList()) {
         if (Files.isDirectory(path)) {
           zip.putNextEntry(new ZipEntry(data.relativize(path) + "/"));
-        } else if (!path.endsWith("LOG")) { // RocksDB's diagnostics describe the machine.
+        } else if (!path.getFileName().toString().startsWith("LOG")) {
+          // RocksDB's diagnostics describe the machine.
           zip.putNextEntry(new ZipEntry(data.relativize(path).toString()));
           Files.copy(path, zip);
         }

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Three nodes move from a release to this version, back, and forward again, under load. */
 @Tag("long")
@@ -36,7 +38,9 @@ final class RollingUpgradeIT {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   /** The store format is 3 at feature level 0, and one more for each level. */
-  private static final int NEWEST_FORMAT = 3 + FeatureLevel.HIGHEST;
+  private static final int BASE_FORMAT = 3;
+
+  private static final int NEWEST_FORMAT = BASE_FORMAT + FeatureLevel.HIGHEST;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
@@ -84,7 +88,16 @@ final class RollingUpgradeIT {
 
   @Test
   void anUpgradeFromLevelTwoLosesNothingAndStopsNoNode() throws Exception {
-    Version released = Version.released(Release.V0_2, directory);
+    upgradeUnderLoad(Release.V0_2);
+  }
+
+  @Test
+  void anUpgradeFromLevelSixLosesNothingAndStopsNoNode() throws Exception {
+    upgradeUnderLoad(Release.V0_3);
+  }
+
+  private void upgradeUnderLoad(Release release) throws Exception {
+    Version released = Version.released(release, directory);
     Version current = Version.current();
     try (Nodes nodes = newNodes()) {
       startAll(nodes, released);
@@ -105,10 +118,10 @@ final class RollingUpgradeIT {
         restartAll(nodes, load, current);
         try (TrivetClient upgraded = connect(nodes, "n1")) {
           assertThat(Upgrades.finalizeUpgrade(upgraded).getPreviousLevel())
-              .isEqualTo(FeatureLevel.EXTENDED_STORAGE);
+              .isEqualTo(release.featureLevel);
         }
         load.awaitProgress();
-        checkNoDowngrade(nodes, released, "formats up to 5");
+        checkNoDowngrade(nodes, released, "formats up to " + (BASE_FORMAT + release.featureLevel));
         load.awaitProgress();
 
         load.stop();
@@ -122,12 +135,13 @@ final class RollingUpgradeIT {
     }
   }
 
-  @Test
-  void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = "V0_1", mode = EnumSource.Mode.EXCLUDE)
+  void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade(Release release) throws Exception {
     assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     var _ = ForeignProgram.PSQL.require();
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-    Version released = Version.released(Release.V0_2, directory);
+    Version released = Version.released(release, directory);
     Version current = Version.current();
     try (Nodes nodes = newNodes();
         TrivetClient client =
@@ -137,8 +151,7 @@ final class RollingUpgradeIT {
       startAll(nodes, released);
       await()
           .atMost(Nodes.LIMIT)
-          .until(
-              () -> client.cluster().status().getFeatureLevel() == FeatureLevel.EXTENDED_STORAGE);
+          .until(() -> client.cluster().status().getFeatureLevel() == release.featureLevel);
       var _ = client.volumes().create("old", 0, false);
       onOldMount.create(released);
       var _ = client.volumes().clone("old", "new");
@@ -154,7 +167,14 @@ final class RollingUpgradeIT {
         awaitProgress(onOldMount, onNewMount);
       }
       for (String endpoint : nodes.endpoints()) {
-        assertThat(JournalCounters.at(endpoint).appends()).as("appends before finalizing").isZero();
+        if (release.featureLevel < FeatureLevel.REPLICATED_JOURNAL) {
+          assertThat(JournalCounters.at(endpoint).appends())
+              .as("appends before finalizing")
+              .isZero();
+        } else {
+          await("appends before finalizing")
+              .until(() -> JournalCounters.at(endpoint).appends() > 0);
+        }
       }
 
       assertThat(client.settings().finalizeUpgrade().getFeatureLevel())
