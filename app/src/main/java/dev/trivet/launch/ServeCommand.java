@@ -355,11 +355,18 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static int failed(Node node, Throwable cause) {
-    LoggerFactory.getLogger(ServeCommand.class)
-        .error(
-            getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
-            "the node stops after a fatal error",
-            cause);
+    Logger log = LoggerFactory.getLogger(ServeCommand.class);
+    if (cause instanceof TrivetException removal && removal.code() == ErrorCode.NOT_A_MEMBER) {
+      log.warn(
+          getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
+          "the node stops: {}",
+          removal.getMessage());
+    } else {
+      log.error(
+          getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
+          "the node stops after a fatal error",
+          cause);
+    }
     // The failed component may hang while closing, so make sure that the process exits.
     Thread.ofPlatform().daemon().name("last-resort").start(ServeCommand::haltLater);
     node.close();

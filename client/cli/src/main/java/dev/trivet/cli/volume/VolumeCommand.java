@@ -152,7 +152,7 @@ public final class VolumeCommand {
     output.line("size:     " + volume.getUsedBytes() + " bytes");
     output.line("quota:    " + quota(volume) + (volume.getQuotaBytes() == 0 ? "" : " bytes"));
     output.line(
-        "held:     %d bytes on each node: %d live, %d in snapshots, %d dead and waiting to be freed"
+        "held:     %d bytes in each copy: %d live, %d in snapshots, %d dead and waiting to be freed"
             .formatted(
                 volume.getUsedBytes() + volume.getSnapshotBytes() + volume.getDeadBytes(),
                 volume.getUsedBytes(),

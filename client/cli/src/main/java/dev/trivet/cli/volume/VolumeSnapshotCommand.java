@@ -224,7 +224,7 @@ final class VolumeSnapshotCommand {
       output.hint("The sizes are still being measured; run the command again later.");
     } else if (list.hasTotalBytes() && list.getSnapshotsCount() > 0) {
       output.hint(
-          "Deleting all of them would free " + list.getTotalBytes() + " bytes on each node.");
+          "Deleting all of them would free " + list.getTotalBytes() + " bytes in each copy.");
     }
   }
 }
