@@ -2,6 +2,7 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.placement.PeerStats;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentStatRequest;
@@ -21,10 +22,12 @@ final class ExtentLocator {
 
   private final LocalExtents local;
   private final PeerNetwork network;
+  private final Placement placement;
 
-  ExtentLocator(LocalExtents local, PeerNetwork network) {
+  ExtentLocator(LocalExtents local, Placement placement) {
     this.local = local;
-    this.network = network;
+    this.network = placement.network();
+    this.placement = placement;
   }
 
   /** See {@link ExtentStorage#sizes}. */
@@ -48,7 +51,8 @@ final class ExtentLocator {
   /** Asks all at once, and does not wait for the slow ones once every extent is found. */
   private Map<ExtentId, Long> askOthers(List<ExtentId> ids) {
     ExtentStatRequest request = PeerStats.about(ids).setWithSizes(true).build();
-    List<Member> others = network.others();
+    List<Member> others =
+        network.others().stream().filter(other -> !placement.isReplaced(other.name())).toList();
     BlockingQueue<Optional<ExtentStatResponse>> responses =
         new ArrayBlockingQueue<>(others.size() + 1);
     for (Member other : others) {

@@ -232,6 +232,10 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     compared = held;
     looked = now;
     rows.noteDamaged();
+    if (!placement.network().isSelfMember()) {
+      // A layout later in the log may give this node only a share, at a limited rate.
+      return;
+    }
     long nanos = nanoClock.getAsLong();
     pauses.values().removeIf(pause -> nanos - pause.untilNanos > PAUSE_MEMORY_NANOS);
     ExtentId after = null;
@@ -250,7 +254,8 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   }
 
   private void consider(ExtentId id) throws InterruptedException {
-    if (local.isHere(id) || !placement.belongsHere(id)) {
+    // A move copies its partition at a limited rate. The partition is reconciled afterwards.
+    if (local.isHere(id) || !placement.isHolderOf(id)) {
       forget(id);
       return;
     }

@@ -265,7 +265,7 @@ public final class QuorumExtents implements ExtentStorage {
 
   @Override
   public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
-    Map<ExtentId, Long> sizes = new ExtentLocator(local, network).sizes(ids);
+    Map<ExtentId, Long> sizes = new ExtentLocator(local, placement).sizes(ids);
     if (ids.stream().anyMatch(id -> !sizes.containsKey(id) && placement.awaitsHolderOf(id))) {
       throw ErrorCode.UNREACHABLE.exception(
           "no member stores an extent, and one of its holders has not rejoined the cluster");

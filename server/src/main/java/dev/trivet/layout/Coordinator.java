@@ -5,6 +5,7 @@ import dev.trivet.proto.layout.LayoutMember;
 import dev.trivet.proto.layout.Move;
 import dev.trivet.proto.layout.Moves;
 import dev.trivet.proto.layout.UpdateMember;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import java.time.Duration;
@@ -37,6 +38,7 @@ public final class Coordinator {
   private static final int CAPACITY_TOLERANCE_DIVISOR = 20;
 
   private final FenceTimer fence;
+  private final FullMembers full = new FullMembers();
   private final Map<String, Contact> contacts = new HashMap<>();
 
   /**
@@ -51,7 +53,7 @@ public final class Coordinator {
    * The leader's knowledge at one time.
    *
    * @param views all Raft members
-   * @param sizes called only if moves are waiting
+   * @param sizes called only if moves are waiting, or a member is full
    * @param healAfterMillis 0 for never
    * @param nowMillis of a monotonic clock
    */
@@ -59,7 +61,8 @@ public final class Coordinator {
       List<MemberView> views,
       Supplier<PartitionSizes> sizes,
       long healAfterMillis,
-      long nowMillis) {}
+      long nowMillis,
+      int featureLevel) {}
 
   /**
    * Since when a member has been reachable, or unreachable, and the epoch that it last reported.
@@ -171,6 +174,11 @@ public final class Coordinator {
     LayoutCommand.Builder command = LayoutCommand.newBuilder();
     if (!current.obsolete().isEmpty()) {
       return command.setCancelMoves(Moves.newBuilder().addAllMoves(current.obsolete())).build();
+    }
+    UpdateMember.Builder mark =
+        seen.featureLevel >= FeatureLevel.LARGE_DATA ? full.next(current, seen) : null;
+    if (mark != null) {
+      return command(mark);
     }
     if (current.moves().stream()
         .anyMatch(move -> !layout.partition(move.getPartition()).isMoving())) {

@@ -72,6 +72,7 @@ public final class LayoutProgress {
         .setTargetPartitions(plan.shareOf(name))
         .setIncomingPartitions(stored - held.size())
         .setHeldBytes(held.stream().mapToLong(partition -> sizes.of(partition.number())).sum())
+        .setIsLossHealable(MoveAdmission.isLossHealable(name, plan.layout(), views, sizes))
         .setIsDrained(
             member.getIsDraining()
                 && stored == 0
@@ -135,11 +136,24 @@ public final class LayoutProgress {
     if (!silent.isEmpty()) {
       return "no response from " + String.join(", ", silent);
     }
+    for (MemberView view : views) {
+      MemberView.Report report = view.report();
+      if (receivers.contains(view.name())
+          && report != null
+          && !report.moveError().isEmpty()
+          && !report.isStalledForSpace()) {
+        return "the copies to %s fail with %s; see its log"
+            .formatted(view.name(), report.moveError());
+      }
+    }
     return receivers.isEmpty() ? "" : "not enough free space on " + String.join(", ", receivers);
   }
 
   private static boolean canReceive(String name, List<MemberView> views) {
     MemberView view = MemberView.named(name, views);
-    return view != null && view.report() != null && view.report().availableBytes() > 0;
+    return view != null
+        && view.report() != null
+        && view.report().availableBytes() > 0
+        && view.report().moveError().isEmpty();
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.layout;
 
+import dev.trivet.errors.ErrorCode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +16,18 @@ public record MemberView(String name, long id, boolean isVoter, @Nullable Report
    * @param capacityBytes its disk, less the reserve
    * @param availableBytes what extents may still use of that
    * @param oldestUploadEpoch no upload that it receives now or later has a lower epoch
+   * @param moveError the name of the error for which its incoming moves are stalled, or empty
    */
   public record Report(
-      long capacityBytes, long availableBytes, long oldestUploadEpoch, long appliedIndex) {}
+      long capacityBytes,
+      long availableBytes,
+      long oldestUploadEpoch,
+      long appliedIndex,
+      String moveError) {
+    boolean isStalledForSpace() {
+      return moveError.equals(ErrorCode.NO_SPACE.name());
+    }
+  }
 
   public boolean isReachable() {
     return report != null;

@@ -54,4 +54,8 @@ public final class PartitionSizes {
   long total() {
     return Arrays.stream(bytes).sum();
   }
+
+  long largest() {
+    return Arrays.stream(bytes).max().orElseThrow();
+  }
 }

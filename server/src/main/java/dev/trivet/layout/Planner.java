@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +31,17 @@ public final class Planner {
   private static final int CANCEL_COST = 1;
   private static final int COPY_COST = 2;
 
+  /** For a copy beyond a member's share. No chain of ordinary moves costs as much. */
+  private static final int EXCESS_COST = 1_000;
+
+  /** For a copy to a full member, which is the last resort. */
+  private static final int FULL_COST = 10 * EXCESS_COST;
+
   private final Layout layout;
   private final Domains domains;
   private final Map<String, Integer> shares;
   private final Set<String> away;
+  private final Set<String> full;
   private final List<Move> moves = new ArrayList<>();
   private final List<Move> obsolete = new ArrayList<>();
 
@@ -41,11 +49,15 @@ public final class Planner {
     this.layout = layout;
     this.domains = new Domains(layout);
     this.shares = Shares.of(layout, domains);
-    this.away =
-        layout.members().stream()
-            .filter(LayoutMember::getIsAway)
-            .map(LayoutMember::getName)
-            .collect(Collectors.toSet());
+    this.away = names(layout, LayoutMember::getIsAway);
+    this.full = names(layout, LayoutMember::getIsFull);
+  }
+
+  private static Set<String> names(Layout layout, Predicate<LayoutMember> filter) {
+    return layout.members().stream()
+        .filter(filter)
+        .map(LayoutMember::getName)
+        .collect(Collectors.toSet());
   }
 
   /** Every node computes the same plan from the same layout. */
@@ -60,26 +72,32 @@ public final class Planner {
 
   private Plan run() {
     List<Map<String, Edge>> choices = solve();
+    Map<String, Integer> targets = new HashMap<>();
     for (int holdersAway = Layout.COPIES; holdersAway >= 0; holdersAway--) {
       for (Partition partition : layout.partitions()) {
         if (partition.holders().stream().filter(away::contains).count() == holdersAway) {
           Map<String, Edge> chosen = choices.get(partition.number());
           chosen.values().removeIf(edge -> !edge.isUsed());
+          chosen.keySet().forEach(name -> targets.merge(name, 1, Integer::sum));
           addMoves(partition, chosen.keySet());
         }
       }
     }
-    return new Plan(layout, shares, moves, obsolete);
+    return new Plan(layout, targets, moves, obsolete);
   }
 
   /** For each partition, its edge to each member. */
   private List<Map<String, Edge>> solve() {
     MinCostFlow flow = new MinCostFlow();
     List<Map.Entry<String, Vertex>> members = new ArrayList<>();
+    Set<String> withRoom = names(layout, member -> Shares.rank(member) == 0 && !member.getIsFull());
     shares.forEach(
         (name, share) -> {
           Vertex member = flow.addVertex();
           var _ = flow.addEdge(member, flow.sink, share, 0);
+          if (!full.isEmpty() && withRoom.contains(name)) {
+            var _ = flow.addEdge(member, flow.sink, Layout.PARTITIONS, EXCESS_COST);
+          }
           members.add(Map.entry(name, member));
         });
     // Mixed holder sets let all members share the work when one of them is lost.
@@ -110,11 +128,12 @@ public final class Planner {
     return choices;
   }
 
-  private static int cost(Partition partition, String name) {
+  private int cost(Partition partition, String name) {
+    int penalty = full.contains(name) && !partition.holders().contains(name) ? FULL_COST : 0;
     if (!partition.isStoredBy(name)) {
-      return COPY_COST;
+      return penalty + COPY_COST;
     }
-    return name.equals(partition.outgoing()) ? CANCEL_COST : 0;
+    return name.equals(partition.outgoing()) ? CANCEL_COST : penalty;
   }
 
   private void addMoves(Partition partition, Set<String> target) {

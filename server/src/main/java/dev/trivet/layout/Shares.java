@@ -17,7 +17,8 @@ final class Shares {
   /**
    * Gives out the copies one at a time, each to the member whose disk is then the least full
    * (D'Hondt's method). That maximizes what the cluster holds when its first disk fills up, and a
-   * new member only ever takes from the others.
+   * new member only ever takes from the others. A full member gets more than it holds only if no
+   * other can take a copy.
    *
    * @return by name, for every member; the sum is 768, and at most 256 in a domain
    */
@@ -25,11 +26,21 @@ final class Shares {
     Map<String, Integer> shares = new LinkedHashMap<>();
     layout.members().forEach(member -> shares.put(member.getName(), 0));
     List<LayoutMember> open = eligible(layout, domains);
+    Map<String, Integer> held = new HashMap<>();
+    layout
+        .partitions()
+        .forEach(
+            partition -> partition.holders().forEach(name -> held.merge(name, 1, Integer::sum)));
     Comparator<LayoutMember> byLoad =
-        Comparator.comparingDouble(
-            member ->
-                (shares.getOrDefault(member.getName(), 0) + 1.0)
-                    / Math.max(1, member.getCapacityBytes()));
+        Comparator.comparing(
+                (LayoutMember member) ->
+                    member.getIsFull()
+                        && shares.getOrDefault(member.getName(), 0)
+                            >= held.getOrDefault(member.getName(), 0))
+            .thenComparingDouble(
+                member ->
+                    (shares.getOrDefault(member.getName(), 0) + 1.0)
+                        / Math.max(1, member.getCapacityBytes()));
     Map<String, Integer> inDomain = new HashMap<>();
     for (int copy = 0; copy < Layout.COPIES * Layout.PARTITIONS; copy++) {
       String name = Collections.min(open, byLoad).getName();

@@ -8,6 +8,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.SpaceAlarm;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.alarms.SpaceAlarms;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * disarm it.
  *
  * <p>While the alarm is raised, it compacts deleted rows away, for at most half of the time. The
- * leader also clears the alarms of removed members.
+ * leader also clears the alarms of members that are removed or away.
  *
  * <p>When volumes and blobs have nearly filled the disk, it takes a snapshot twice a minute, so
  * that the Raft log is purged before it uses the space reserved for keys. It also compacts tables
@@ -91,25 +92,33 @@ final class DiskSpaceMonitor implements AutoCloseable {
 
   void round() throws InterruptedException, ExecutionException, TimeoutException {
     List<Long> raised;
+    List<Long> corruptAndAway;
     try (ReadView view = store.view()) {
       raised = SpaceAlarms.members(view);
+      corruptAndAway =
+          SpaceAlarms.members(view, SpaceAlarms.Kind.CORRUPT).stream()
+              .filter(Layout.awayIn(view)::contains)
+              .toList();
     }
     // The steps below propose the alarm's state again, so they must see what this round decided.
     boolean isRaised = updateAlarm(raised.contains(self.id()));
     if (log.leadership().isSelf()) {
+      for (long member : corruptAndAway) {
+        propose(SpaceAlarm.newBuilder().setMemberId(member).setIsCorrupt(true).setIsRaised(false));
+      }
       for (long member : raised) {
-        if (!isMember(member)) {
+        if (!isInUse(member)) {
           propose(member, false);
         }
       }
     }
     if (isRaised) {
-      if (isMember(self.id())) {
+      if (isInUse(self.id())) {
         renewSnapshot();
       }
       // Last: it takes long, and may fail.
       reclaim();
-    } else if (disk.usage().isNearlyFull() && isMember(self.id())) {
+    } else if (disk.usage().isNearlyFull() && isInUse(self.id())) {
       tidy();
     }
   }
@@ -129,8 +138,13 @@ final class DiskSpaceMonitor implements AutoCloseable {
     }
   }
 
-  /** A node that is still being added must not block the cluster's writes. */
-  private boolean isMember(long id) {
+  /** A node that is still being added, or is away, must not block the cluster's writes. */
+  private boolean isInUse(long id) {
+    try (ReadView view = store.view()) {
+      if (Layout.awayIn(view).contains(id)) {
+        return false;
+      }
+    }
     return members.get().stream().anyMatch(member -> member.id() == id);
   }
 
@@ -139,7 +153,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
       throws InterruptedException, ExecutionException, TimeoutException {
     long live = store.size().live();
     long usable = store.usableBytes();
-    if (!isRaised && limits.isExceeded(live, usable) && isMember(self.id())) {
+    if (!isRaised && limits.isExceeded(live, usable) && isInUse(self.id())) {
       LOG.warn(
           getMarker("SpaceWatch.no-space-the-store-holds-bytes-quota-the-disk-has-left-reser"),
           "no space: the store holds {} bytes, quota {}; the disk has {} left, reserve {}",
@@ -188,10 +202,12 @@ final class DiskSpaceMonitor implements AutoCloseable {
 
   private void propose(long member, boolean isRaised)
       throws InterruptedException, ExecutionException, TimeoutException {
-    log.propose(
-            Command.newBuilder()
-                .setSpaceAlarm(SpaceAlarm.newBuilder().setMemberId(member).setIsRaised(isRaised))
-                .build())
+    propose(SpaceAlarm.newBuilder().setMemberId(member).setIsRaised(isRaised));
+  }
+
+  private void propose(SpaceAlarm.Builder alarm)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    log.propose(Command.newBuilder().setSpaceAlarm(alarm).build())
         .get(PROPOSAL_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 }

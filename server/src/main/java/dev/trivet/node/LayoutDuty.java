@@ -14,6 +14,7 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
@@ -83,11 +84,13 @@ final class LayoutDuty implements AutoCloseable {
       return;
     }
     long healAfterMillis;
+    int featureLevel;
     try (ReadView view = store.view()) {
       if (!Layout.exists(view)) {
         return;
       }
       healAfterMillis = Counter.HEAL_AFTER_MILLIS.in(view);
+      featureLevel = FeatureLevel.in(view);
     }
     if (leadership.term() != term) {
       term = leadership.term();
@@ -98,7 +101,11 @@ final class LayoutDuty implements AutoCloseable {
     List<MemberView> views = reports.views(membership.members());
     changeLayout(
         new Coordinator.Observation(
-            views, sizes, healAfterMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+            views,
+            sizes,
+            healAfterMillis,
+            TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
+            featureLevel));
     VoterChange change = VoterChange.next(layout(), views, leadership.leader().name());
     if (change != null && mayChangeVoters && isStillLeader()) {
       voterChange = begin(change);

@@ -271,6 +271,7 @@ public final class Node implements AutoCloseable {
     scrubber.start();
     PartitionMoves moves = new PartitionMoves(localExtents, placement, replica, System::nanoTime);
     closer.add(new MoveDuties(placement, moves)).start();
+    report.add(fields -> fields.setMoveError(moves.stallError()));
     CleanerDuty cleaner = closer.add(new CleanerDuty(store, replica, extents, disk));
     cleaner.start();
     ClientApi api =
@@ -323,7 +324,12 @@ public final class Node implements AutoCloseable {
                 api.console()
                     .addTo(
                         api.served()
-                            .with(new ScrubService(scrub, channels, placement::absentHolders)))
+                            .with(
+                                new ScrubService(
+                                    scrub,
+                                    channels,
+                                    placement::absentHolders,
+                                    placement::isReplaced)))
                     .to(options.origins())))
         .start();
     S3Options s3 = options.s3();

@@ -30,6 +30,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
   private boolean isSelfVoter;
+  private boolean isSelfMember;
   private boolean isClosed;
 
   /**
@@ -51,6 +52,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
    * @param members all members; may include this node
    */
   public synchronized void update(List<Member> members) {
+    isSelfMember = members.stream().anyMatch(member -> member.id() == self.id());
     isSelfVoter =
         members.stream()
             .anyMatch(member -> member.id() == self.id() && member.role() == Member.Role.VOTER);
@@ -85,6 +87,11 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   @Override
   public synchronized boolean isSelfVoter() {
     return isSelfVoter;
+  }
+
+  @Override
+  public synchronized boolean isSelfMember() {
+    return isSelfMember;
   }
 
   @Override

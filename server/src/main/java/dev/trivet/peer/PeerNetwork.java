@@ -13,6 +13,11 @@ public interface PeerNetwork {
     return self().role() == Member.Role.VOTER;
   }
 
+  /** False while a new node still applies the log from before it was added. */
+  default boolean isSelfMember() {
+    return true;
+  }
+
   /** All other members of the current configuration, including learners. */
   List<Member> others();
 

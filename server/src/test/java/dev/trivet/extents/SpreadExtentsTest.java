@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.moves.PartitionMoves;
+import dev.trivet.peer.Member;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.CreateLayout;
 import dev.trivet.proto.layout.LayoutCommand;
@@ -21,7 +22,9 @@ import dev.trivet.state.layout.Partition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
@@ -241,6 +244,71 @@ final class SpreadExtentsTest {
         .until(
             () -> requireNonNull(extents.spreadRoom()).aboveSoftLimit() == usage.aboveSoftLimit());
     assertThat(ExtentId.of(upload(1).getId()).partition()).isEqualTo(ID.partition());
+  }
+
+  @Test
+  void aReceiverReportsThatItsNextExtentDoesNotFit() throws Exception {
+    store(ID, 0, 1, 2);
+    change(moves("n0", "n3", ID.partition()));
+    fence();
+    ExtentNode node = nodes.node(3);
+    node.freeBytes.addAndGet(1 - node.local.space().usage().aboveSoftLimit());
+    PartitionMoves incoming = mover(3);
+
+    incoming.fill();
+    assertThat(incoming.stallError()).isEqualTo("NO_SPACE");
+
+    node.freeBytes.addAndGet(PAYLOAD.length);
+    fillLater(incoming);
+    assertThat(incoming.stallError()).isEmpty();
+  }
+
+  @Test
+  void repairsLeaveAnIncomingPartitionToItsMove() {
+    change(moves("n0", "n3", ID.partition()));
+    store(ID, 0, 1, 2);
+    ExtentNode node = nodes.node(3);
+    MissingRows rows = new MissingRows(node.local, node.placement);
+    assertThat(rows.page(null, 1)).containsExactly(ID);
+
+    node.fetcher.start();
+
+    await().until(() -> rows.page(null, 1).isEmpty());
+    assertThat(node.local.isHere(ID)).isFalse();
+  }
+
+  @Test
+  void aNodeFetchesNothingUntilItHasAppliedItsOwnAdmission() {
+    store(ID, 1, 2);
+    ExtentNode node = nodes.node(0);
+    List<Member> members = new ArrayList<>(node.channels.others());
+    node.channels.update(members);
+
+    node.fetcher.start();
+    await().until(node.fetcher::isReconciled);
+    await()
+        .during(Duration.ofSeconds(1))
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> !node.local.isHere(ID));
+
+    members.add(node.channels.self());
+    node.channels.update(members);
+    node.fetcher.onRestored();
+    await().until(() -> node.local.isHere(ID));
+  }
+
+  @Test
+  void aReadDoesNotWaitForAMemberThatWasReplaced() {
+    store(ID);
+    change(LayoutCommand.newBuilder().setUpdateMember(member(3).setIsAway(true)));
+    nodes.stop(3);
+
+    await()
+        .untilAsserted(
+            () -> {
+              nodes.node(1).placement.refresh();
+              assertThatThrownBy(() -> read(1, ID)).hasMessageContaining("the data is lost");
+            });
   }
 
   private static UpdateMember.Builder member(int i) {

@@ -10,9 +10,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.trivet.proto.layout.LayoutCommand;
 import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.layout.MemberShare;
+import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +32,14 @@ final class CoordinatorTest {
   private static final Duration HEAL_AFTER = Duration.ofMinutes(30);
   private static final PartitionSizes SIZES = new PartitionSizes(_ -> 1L << 30);
 
-  private final LayoutMachine machine = new LayoutMachine();
+  private final LayoutMachine machine = new LayoutMachine(FeatureLevel.HIGHEST);
   private final Coordinator coordinator = new Coordinator(Duration.ofSeconds(10));
   private final Map<String, Long> disks = new TreeMap<>(Map.of("a", DISK, "b", DISK, "c", DISK));
   private final Set<String> voters = new TreeSet<>(disks.keySet());
   private final Set<String> down = new HashSet<>();
   private final Set<String> full = new HashSet<>();
+  private final Map<String, String> moveErrors = new HashMap<>();
+  private int level = FeatureLevel.HIGHEST;
   private String leader = "a";
   private long oldestUploadEpoch = Long.MAX_VALUE;
   private long nowMillis;
@@ -62,7 +67,7 @@ final class CoordinatorTest {
   @Test
   void aDrainedLeaderHandsOverItsPartitionsAndItsVote() {
     add("d", "e");
-    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES);
+    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level);
 
     machine.accept(drain("a", true));
 
@@ -154,8 +159,125 @@ final class CoordinatorTest {
     assertThat(run()).isEqualTo(192);
   }
 
+  @Test
+  void healingPassesOverAFullMemberWhichGetsItsShareOnceItHasRoom() {
+    add("d", "e");
+    full.add("e");
+    lose("d");
+    assertThat(held()).containsExactly(205, 205, 205, 0, 153);
+    assertThat(status().getBlockedReason()).isEmpty();
+    assertThat(run()).isZero();
+
+    full.clear();
+    run();
+    assertThat(held()).containsExactly(192, 192, 192, 0, 192);
+  }
+
+  @Test
+  void noMemberIsMarkedAsFullBeforeTheUpgradeIsFinalized() {
+    level = FeatureLevel.LAYOUT;
+    add("d", "e");
+    full.add("e");
+    lose("d");
+
+    assertThat(machine.layout().members()).noneMatch(member -> member.getIsFull());
+    assertThat(FeatureLevel.requiredBy(LayoutMachine.command("update_member { is_full: false }")))
+        .isEqualTo(FeatureLevel.LARGE_DATA);
+  }
+
+  @Test
+  void aSmallMemberExceedsItsShareIfOnlyItHasRoom() {
+    disks.putAll(Map.of("a", 100 * DISK, "b", DISK / 3, "c", DISK / 3));
+    add("d", "e", "f");
+    full.addAll(List.of("e", "f"));
+    lose("d");
+
+    assertThat(machine.layout().countStoredBy("d")).isZero();
+    assertThat(status().getMovesLeft()).isZero();
+  }
+
+  @Test
+  void aDrainPassesOverAFullMember() {
+    add("d", "e");
+    full.add("e");
+    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level);
+    machine.accept(drain("a", true));
+    run();
+
+    assertThat(status().getMembers(0).getIsDrained()).isTrue();
+  }
+
+  @Test
+  void theMovesOfAReceiverThatFillsUpGoToOthers() {
+    add("d", "e");
+    moveErrors.put("e", "NO_SPACE");
+    lose("d");
+
+    assertThat(machine.layout().countStoredBy("d")).isZero();
+  }
+
+  @Test
+  void aReceiverWithoutProgressBlocksTheMovesThatOnlyItCanTake() {
+    add("d");
+    moveErrors.put("b", "NO_SPACE");
+    lose("c");
+    assertThat(status().getBlockedReason()).isEqualTo("not enough free space on b");
+    assertThat(status().getSecondsLeft()).isZero();
+
+    moveErrors.put("b", "EXTENT_UNAVAILABLE");
+    assertThat(status().getBlockedReason()).contains("to b fail with EXTENT_UNAVAILABLE");
+  }
+
+  @Test
+  void theStatusSaysWhichLossesCouldBeHealed() {
+    disks.put("d", 200L << 30);
+    run();
+    assertThat(status().getMembersList())
+        .map(MemberShare::getIsLossHealable)
+        .containsExactly(false, false, false, true);
+
+    disks.put("e", 100L << 30);
+    run();
+    assertThat(status().getMembersList()).allMatch(MemberShare::getIsLossHealable);
+    lose("a");
+    assertThat(machine.layout().countStoredBy("a")).isZero();
+  }
+
+  @Test
+  void theLabelsOfTwoRacksAreAcceptedAndIgnored() {
+    add("d");
+    Stream.of(zone("a", "east"), zone("b", "east"), zone("c", "west"), zone("d", "west"))
+        .forEach(machine::accept);
+
+    assertThat(run()).isZero();
+    assertThat(held()).containsOnly(192);
+  }
+
+  @Test
+  void aLabelIsRejectedIfAZoneWouldHaveNoRoomForItsCopy() {
+    disks.put("d", 200L << 30);
+    machine.accept(zone("a", "east"));
+    run();
+    SetZone.Builder east = SetZone.newBuilder().setZone("east");
+
+    MoveAdmission.requireRoomForZone(east.setName("d").build(), machine.layout(), views(), SIZES);
+    assertThatThrownBy(
+            () ->
+                MoveAdmission.requireRoomForZone(
+                    east.setName("b").build(), machine.layout(), views(), SIZES))
+        .hasMessageContaining("no room for three copies");
+  }
+
+  private long heldBytes(String name) {
+    return machine.layout().partitions().stream()
+        .filter(each -> each.holders().contains(name))
+        .mapToLong(each -> SIZES.of(each.number()))
+        .sum();
+  }
+
   private void assertDrainRejected(String reason) {
-    assertThatThrownBy(() -> MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES))
+    assertThatThrownBy(
+            () -> MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level))
         .hasMessageContaining(reason);
   }
 
@@ -179,13 +301,18 @@ final class CoordinatorTest {
       LayoutCommand next =
           coordinator.next(
               machine.layout(),
-              new Coordinator.Observation(views(), () -> SIZES, HEAL_AFTER.toMillis(), nowMillis));
+              new Coordinator.Observation(
+                  views(), () -> SIZES, HEAL_AFTER.toMillis(), nowMillis, level));
       if (next != null) {
         machine.accept(LayoutMachine.command(next));
       }
       List<Command> finished =
           machine.layout().partitions().stream()
-              .filter(each -> each.isMoving() && each.isFenced())
+              .filter(
+                  each ->
+                      each.isMoving()
+                          && each.isFenced()
+                          && !moveErrors.containsKey(each.incoming()))
               .map(each -> each.finishMove(idOf(each.incoming())))
               .toList();
       assertThat(machine.applyAll(finished)).allMatch(String::isEmpty);
@@ -216,9 +343,10 @@ final class CoordinatorTest {
                         ? null
                         : new MemberView.Report(
                             bytes,
-                            full.contains(name) ? bytes / 20 : bytes,
+                            full.contains(name) ? bytes / 20 : bytes - heldBytes(name),
                             oldestUploadEpoch,
-                            0))));
+                            0,
+                            moveErrors.getOrDefault(name, "")))));
     return views;
   }
 

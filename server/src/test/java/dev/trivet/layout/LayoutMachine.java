@@ -38,7 +38,11 @@ final class LayoutMachine {
   private @Nullable Layout cached;
 
   LayoutMachine() {
-    accept(FeatureLevel.raiseTo(FeatureLevel.LAYOUT));
+    this(FeatureLevel.LAYOUT);
+  }
+
+  LayoutMachine(int featureLevel) {
+    accept(FeatureLevel.raiseTo(featureLevel));
     accept(
         Command.newBuilder().setCreateBucket(CreateBucket.newBuilder().setBucket("data")).build());
   }

@@ -6,6 +6,7 @@ import dev.trivet.proto.layout.LayoutCommand;
 import dev.trivet.proto.layout.LayoutMember;
 import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.log.Command;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
@@ -55,6 +56,7 @@ final class ModelCluster {
     boolean isUp = true;
     boolean isDestroyed;
     boolean isVoter;
+    boolean isFull;
 
     Node(String name, long capacity) {
       this.name = name;
@@ -65,7 +67,7 @@ final class ModelCluster {
 
   private final Random random;
   private final Bug bug;
-  private final LayoutMachine machine = new LayoutMachine();
+  private final LayoutMachine machine = new LayoutMachine(FeatureLevel.HIGHEST);
   private final List<State> history = new ArrayList<>(List.of(new State(null, Set.of())));
   private final List<Node> nodes = new ArrayList<>();
   private final List<List<Command>> proposals = new ArrayList<>();
@@ -127,6 +129,7 @@ final class ModelCluster {
       case 4 -> propose(LayoutMachine.drain(node.name, random.nextBoolean()));
       case 5 -> propose(LayoutMachine.zone(node.name, "zone" + random.nextInt(4)));
       case 6 -> removeIfDrained(node);
+      case 7 -> node.isFull = !node.isFull;
       default ->
           now().referenced.stream().findFirst().ifPresent(id -> propose(LayoutMachine.release(id)));
     }
@@ -237,7 +240,8 @@ final class ModelCluster {
     LayoutCommand command =
         coordinator.next(
             layout,
-            new Coordinator.Observation(views(), () -> SIZES, HEAL_AFTER_MILLIS, nowMillis));
+            new Coordinator.Observation(
+                views(), () -> SIZES, HEAL_AFTER_MILLIS, nowMillis, FeatureLevel.HIGHEST));
     if (command != null) {
       propose(LayoutMachine.command(command));
     }
@@ -265,7 +269,11 @@ final class ModelCluster {
                     node.isVoter,
                     node.isUp
                         ? new MemberView.Report(
-                            node.capacity, node.capacity, Long.MAX_VALUE, node.applied)
+                            node.capacity,
+                            node.isFull ? 0 : node.capacity,
+                            Long.MAX_VALUE,
+                            node.applied,
+                            node.isFull ? "NO_SPACE" : "")
                         : null))
         .toList();
   }
@@ -326,6 +334,7 @@ final class ModelCluster {
   /** Ends the faults, and lets the cluster come to rest. */
   private void settle() {
     nodes.forEach(node -> node.isUp = !node.isDestroyed);
+    nodes.forEach(node -> node.isFull = false);
     while (!uploaded.isEmpty()) {
       reference();
     }

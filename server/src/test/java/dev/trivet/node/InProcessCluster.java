@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Real nodes n1 to n4 in this process. The first few bootstrap the cluster; the others can join.
+ * Real nodes n1 to n5 in this process. The first few bootstrap the cluster; the others can join.
  */
 public final class InProcessCluster implements AutoCloseable {
   private final Path directory;
@@ -61,8 +61,8 @@ public final class InProcessCluster implements AutoCloseable {
       UnaryOperator<NodeOptions> settings) {
     this.settings = settings;
     this.directory = directory;
-    List<String> ports = Ports.free(12).stream().map(port -> "127.0.0.1:" + port).toList();
-    for (int i = 0; i < 4; i++) {
+    List<String> ports = Ports.free(15).stream().map(port -> "127.0.0.1:" + port).toList();
+    for (int i = 0; i < 5; i++) {
       String name = "n" + (i + 1);
       InitialMember.Addresses own =
           new InitialMember.Addresses(ports.get(3 * i), ports.get(3 * i + 1), ports.get(3 * i + 2));

@@ -36,6 +36,7 @@ import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
+import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
@@ -306,8 +307,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
     membership.waiting().forEach(member -> all.add(describe(member, "WAITING").build()));
     try (ReadView view = store.view()) {
+      List<Long> alarms = SpaceAlarms.members(view);
       all.replaceAll(
-          member -> member.toBuilder().setZone(Layout.zoneIn(view, member.getName())).build());
+          member ->
+              member.toBuilder()
+                  .setZone(Layout.zoneIn(view, member.getName()))
+                  .setHasSpaceAlarm(alarms.contains(member.getMemberId()))
+                  .build());
       MemberReservations.all(view).forEach(place -> all.add(describe(place)));
     }
     return all;

@@ -63,7 +63,8 @@ public final class MemberReports {
         Math.max(
             0, new DiskSpace.Usage(total, report.getDiskFreeBytes(), reserve).aboveSoftLimit()),
         report.getOldestUploadEpoch(),
-        report.getAppliedIndex());
+        report.getAppliedIndex(),
+        report.getMoveError());
   }
 
   /** By member id; members that do not respond in time are left out. Blocks. */

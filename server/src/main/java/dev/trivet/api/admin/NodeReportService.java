@@ -10,6 +10,9 @@ import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Reports this node's status to other members, on the authenticated peer port. */
@@ -19,6 +22,7 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
   private final DiskSpace disk;
   private final boolean isPeerPortOpen;
   private final Supplier<Damage> damage;
+  private final List<Consumer<ObserveNodeResponse.Builder>> sources = new CopyOnWriteArrayList<>();
 
   /**
    * What a node knows to be beyond repair.
@@ -55,6 +59,11 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
     return version == null ? "unpackaged" : version;
   }
 
+  /** Lets a background task add its own fields to each report. It must not block. */
+  public void add(Consumer<ObserveNodeResponse.Builder> source) {
+    sources.add(source);
+  }
+
   /** The disk that this node reports. */
   public DiskSpace disk() {
     return disk;
@@ -75,7 +84,9 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
     // Read first: the counts must not be older than the index that they are reported with.
     long applied = Math.max(0, log.appliedIndex());
     Damage known = damage.get();
-    return ObserveNodeResponse.newBuilder()
+    ObserveNodeResponse.Builder report = ObserveNodeResponse.newBuilder();
+    sources.forEach(source -> source.accept(report));
+    return report
         .setAppliedIndex(applied)
         .setMissingExtents(extents.missingCount())
         .setOldestUploadEpoch(extents.oldestUploadEpoch())

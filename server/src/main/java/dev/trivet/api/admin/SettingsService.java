@@ -14,6 +14,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.Settings;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -64,7 +65,9 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
     for (Member member : members) {
       ObserveNodeResponse response = responses.get(member.id());
       if (response == null) {
-        problems.add(member.name() + " is unreachable, so its version is unknown");
+        if (!isReplaced(member)) {
+          problems.add(member.name() + " is unreachable, so its version is unknown");
+        }
       } else if (response.getMaxFeatureLevel() < FeatureLevel.HIGHEST) {
         problems.add(member.name() + " supports levels up to " + response.getMaxFeatureLevel());
       }
@@ -93,6 +96,16 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
           propose(Command.newBuilder().setChangeSettings(request).build());
           return read(Settings::in);
         });
+  }
+
+  /** Such a member has no data and no vote. If it returns with an older version, only it stops. */
+  private boolean isReplaced(Member member) {
+    try (ReadView view = store.view()) {
+      Layout layout = Layout.in(view);
+      return member.role() != Member.Role.VOTER
+          && layout != null
+          && layout.isReplaced(member.name());
+    }
   }
 
   private void propose(Command command) {

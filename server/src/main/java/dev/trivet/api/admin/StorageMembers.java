@@ -163,16 +163,23 @@ final class StorageMembers {
     }
     List<MemberView> views = reports.views(membership.members());
     try (ReadView view = store.view()) {
-      MoveAdmission.requireDrainable(name, layout, views, PartitionSizes.in(view));
+      MoveAdmission.requireDrainable(
+          name, layout, views, PartitionSizes.in(view), FeatureLevel.in(view));
     }
     update(UpdateMember.newBuilder().setName(name).setIsDraining(true));
   }
 
   /** Returns warnings. */
   List<String> setZone(SetZone request) {
-    var _ = currentLayout();
+    Layout layout = currentLayout();
     requireKnown(request.getName(), ErrorCode.MEMBER_NOT_FOUND);
     LayoutCommands.requireValidZone(request.getZone());
+    if (layout != null) {
+      List<MemberView> views = reports.views(membership.members());
+      try (ReadView view = store.view()) {
+        MoveAdmission.requireRoomForZone(request, layout, views, PartitionSizes.in(view));
+      }
+    }
     propose(
         LayoutCommand.newBuilder()
             .setSetZone(

@@ -53,16 +53,29 @@ final class Findings {
     if (!full.isEmpty()) {
       findings.add(critical(Kind.NO_SPACE, text + "the " + disksAre(full) + " full", FREE_SPACE));
     } else if (hasAlarm) {
-      findings.add(
-          critical(
-              Kind.NO_SPACE,
-              text + "a node has raised the NOSPACE alarm",
-              "delete keys and run 'trivet compact REVISION', or raise the nodes' --quota"));
+      findings.add(ofSpaceAlarm(status, text));
     }
     if (!low.isEmpty()) {
       findings.add(warning(Kind.DISK_LOW, "The " + disksAre(low) + " nearly full", FREE_SPACE));
     }
     return findings;
+  }
+
+  private static Finding ofSpaceAlarm(ClusterStatusResponse status, String prefix) {
+    List<MemberStatus> members =
+        status.getMembersList().stream().filter(MemberStatus::getHasSpaceAlarm).toList();
+    String names =
+        members.isEmpty() ? "a node" : join(members.stream().map(MemberStatus::getName).toList());
+    boolean areDown =
+        !members.isEmpty() && members.stream().noneMatch(MemberStatus::getIsReachable);
+    return critical(
+        Kind.NO_SPACE,
+        prefix + names + (members.size() > 1 ? " have" : " has") + " raised the NOSPACE alarm",
+        areDown
+            ? "start "
+                + names
+                + " with more free space, or run 'etcdctl alarm disarm' to write meanwhile"
+            : "delete keys and run 'trivet compact REVISION', or raise the nodes' --quota");
   }
 
   private static String disksAre(List<String> members) {

@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The client service Scrub: asks all members, and combines their reports. Methods block. */
@@ -32,16 +33,23 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
   private final LocalScrub local;
   private final PeerNetwork peers;
   private final Supplier<List<String>> absentHolders;
+  private final Predicate<String> isReplaced;
 
   public ScrubService(LocalScrub local, PeerNetwork peers) {
-    this(local, peers, List::of);
+    this(local, peers, List::of, _ -> false);
   }
 
   /**
    * @param absentHolders the names that have partitions but are not members, so that nobody checks
    *     their share
+   * @param isReplaced whether others have taken over a member's data, so that it need not respond
    */
-  public ScrubService(LocalScrub local, PeerNetwork peers, Supplier<List<String>> absentHolders) {
+  public ScrubService(
+      LocalScrub local,
+      PeerNetwork peers,
+      Supplier<List<String>> absentHolders,
+      Predicate<String> isReplaced) {
+    this.isReplaced = isReplaced;
     this.absentHolders = absentHolders;
     this.local = local;
     this.peers = peers;
@@ -71,6 +79,10 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
     reports.add(own.toBuilder().setMember(peers.self().name()).build());
     calls.forEach(
         (member, response) -> reports.add(reportOf(response).setMember(member.name()).build()));
+    reports.removeIf(
+        report ->
+            report.getState() == ScrubReport.State.UNREACHABLE
+                && isReplaced.test(report.getMember()));
     for (String name : absentHolders.get()) {
       reports.add(
           ScrubReport.newBuilder()

@@ -3,6 +3,7 @@ package dev.trivet.extents.moves;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentCopier;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;
@@ -27,6 +28,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ final class PartitionFiller {
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long PROPOSAL_SECONDS = 10;
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final LocalExtents local;
   private final Placement placement;
@@ -65,6 +68,11 @@ final class PartitionFiller {
 
   /** Extents that every member was asked for in vain. They do not hold up a move. */
   private final Set<ExtentId> lost = ConcurrentHashMap.newKeySet();
+
+  /** Null if a copy has succeeded, or a move has ended, since the last failure. */
+  private final AtomicReference<@Nullable Stall> stall = new AtomicReference<>();
+
+  private record Stall(ErrorCode code, long sinceNanos) {}
 
   /** The progress of one move. */
   private static final class Fill {
@@ -101,6 +109,16 @@ final class PartitionFiller {
     return receivedBytes.get();
   }
 
+  /** Other errors than a full disk may pass, so they count only once they last. Thread-safe. */
+  String stallError() {
+    Stall current = stall.get();
+    return current != null
+            && (current.code == ErrorCode.NO_SPACE
+                || nanoClock.getAsLong() - current.sinceNanos >= STALL_NANOS)
+        ? current.code.name()
+        : "";
+  }
+
   void run() throws InterruptedException, ExecutionException, TimeoutException {
     for (Fill fill = next(); fill != null; fill = next()) {
       if (Thread.interrupted()) {
@@ -125,6 +143,7 @@ final class PartitionFiller {
       Fill known = fills.get(partition.number());
       if (known != null && (!isIncoming || known.partition.epoch() != partition.epoch())) {
         fills.remove(partition.number());
+        stall.set(null);
         lost.removeIf(id -> id.partition() == partition.number());
       }
       if (isIncoming) {
@@ -199,8 +218,15 @@ final class PartitionFiller {
         throw ErrorCode.NO_SPACE.exception("this node has no room for extent " + id);
       }
       copier.copy(id, record.getSizeBytes(), logTime);
+      stall.set(null);
     } catch (RuntimeException e) {
       fill.failure = e;
+      ErrorCode code = e instanceof TrivetException known ? known.code() : ErrorCode.INTERNAL;
+      // Before the fence there is no retry, which alone shows that an error lasts.
+      if (code == ErrorCode.NO_SPACE || (fill.partition.isFenced() && isWanted(id))) {
+        long now = nanoClock.getAsLong();
+        stall.updateAndGet(last -> new Stall(code, last == null ? now : last.sinceNanos));
+      }
     } finally {
       permits.release();
     }

@@ -38,6 +38,11 @@ public final class PartitionMoves {
     filler.run();
   }
 
+  /** The name of the error for which no incoming move makes progress, or empty. Thread-safe. */
+  public String stallError() {
+    return filler.stallError();
+  }
+
   /** Unlinks what has moved away. */
   public void sweep() throws InterruptedException, ExecutionException, TimeoutException {
     sweeper.run();

@@ -147,7 +147,8 @@ public final class Placement {
 
   /**
    * All other members, in the order in which to ask them for an extent: holders first, and those
-   * that are down last. The order differs by extent, to spread the load.
+   * that are down last. The order differs by extent, to spread the load. Leaves out those that are
+   * down and {@linkplain #isReplaced replaced}.
    */
   public List<Member> sources(ExtentId id) {
     List<Member> sources = new ArrayList<>(network.others());
@@ -156,6 +157,7 @@ public final class Placement {
     if (layout != null) {
       Partition partition = layout.partition(id.partition());
       List<Member> up = reachable();
+      sources.removeIf(member -> !up.contains(member) && layout.isReplaced(member.name()));
       sources.sort(
           Comparator.comparing((Member member) -> !up.contains(member))
               .thenComparing(member -> !partition.holders().contains(member.name()))
@@ -205,6 +207,19 @@ public final class Placement {
           number, layout == null || layout.partition(number).holders().contains(member.name()));
     }
     return held;
+  }
+
+  /** Whether others have taken over all of a member's copies. Does not read the store. */
+  public boolean isReplaced(String name) {
+    Layout layout = latest;
+    return layout != null && layout.isReplaced(name);
+  }
+
+  /** Whether this node holds an extent's partition, and is not just receiving it. */
+  public boolean isHolderOf(ExtentId id) {
+    Layout layout = layout();
+    return layout == null
+        || layout.partition(id.partition()).holders().contains(network.self().name());
   }
 
   /** Whether this node holds or is receiving an extent's partition. */

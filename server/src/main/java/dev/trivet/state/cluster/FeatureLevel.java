@@ -63,7 +63,7 @@ public final class FeatureLevel {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }
     return switch (command.getKindCase()) {
-      case LAYOUT -> LAYOUT;
+      case LAYOUT -> command.getLayout().getUpdateMember().hasIsFull() ? LARGE_DATA : LAYOUT;
       case CHANGE_SETTINGS ->
           command.getChangeSettings().hasHealAfterMillis()
                   || command.getChangeSettings().hasMoveBytesPerSecond()

@@ -111,6 +111,23 @@ public record Layout(LayoutRecord head, List<Partition> partitions) {
     return (int) partitions.stream().filter(each -> each.isStoredBy(name)).count();
   }
 
+  /** Whether a member is away, and others have taken over all of its partitions. */
+  public boolean isReplaced(String name) {
+    LayoutMember member = member(name);
+    return member != null && member.getIsAway() && countStoredBy(name) == 0;
+  }
+
+  /** The ids of the members that are away; empty without a layout. Reads one row. */
+  public static List<Long> awayIn(Rows rows) {
+    LayoutRecord head = LayoutRows.head(rows);
+    return head == null
+        ? List.of()
+        : head.getMembersList().stream()
+            .filter(LayoutMember::getIsAway)
+            .map(LayoutMember::getMemberId)
+            .toList();
+  }
+
   /** The id for an upload that goes to this version's destinations of a partition. */
   public ExtentId newId(int partition, long randomHigh, long randomLow) {
     return new ExtentId(((long) partition << 56) | (randomHigh & RANDOM_BITS) | epoch(), randomLow);

@@ -13,6 +13,7 @@ import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.layout.UpdateMember;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.EntryContext;
 import java.util.List;
@@ -102,6 +103,9 @@ public final class LayoutCommands {
     if (command.hasIsAway()) {
       member.setIsAway(command.getIsAway());
     }
+    if (command.hasIsFull()) {
+      member.setIsFull(command.getIsFull());
+    }
     if (command.hasIsDraining()) {
       member.setIsDraining(command.getIsDraining());
     }
@@ -121,7 +125,15 @@ public final class LayoutCommands {
     if (indexOf(command.getName()) >= 0) {
       long domains = lastingDomains();
       member(command.getName()).setZone(command.getZone());
-      requireDomainsKept(domains);
+      // Labels are ignored in fewer than three zones. To reject the last one would leave the others
+      // in force.
+      boolean areIgnored =
+          FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA
+              && head.getMembersList().stream().map(Layout::failureDomain).distinct().count()
+                  < Layout.COPIES;
+      if (!areIgnored) {
+        requireDomainsKept(domains);
+      }
     }
   }
 

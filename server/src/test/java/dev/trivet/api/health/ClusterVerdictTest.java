@@ -175,6 +175,17 @@ final class ClusterVerdictTest {
     assertThat(corrupt.getLevel()).isEqualTo(full.getLevel()).isEqualTo(Level.CRITICAL);
   }
 
+  @Test
+  void theAlarmOfAMemberThatIsDownNamesItAndDoesNotAdviseDeletingKeys() {
+    ClusterStatusResponse.Builder status = status("up up down");
+    status.getMembersBuilder(2).setHasSpaceAlarm(true);
+
+    Finding finding = ClusterVerdict.of(status.build(), new Alarms(true, false)).getFindings(0);
+
+    assertThat(finding.getText()).endsWith("n3 has raised the NOSPACE alarm");
+    assertThat(finding.getNextStep()).startsWith("start n3");
+  }
+
   private static ClusterStatusResponse.Builder spread(String members, String sets) {
     ClusterStatusResponse.Builder status = status(members);
     status.getMembersBuilderList().stream().skip(3).forEach(member -> member.setRole("LEARNER"));

@@ -10,6 +10,7 @@ import dev.trivet.proto.layout.LayoutMember;
 import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.layout.MemberShare;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Each member's share of the extents, and the progress of moves, for people. */
@@ -44,6 +45,23 @@ final class LayoutTable {
                 size(status.getLayout().getDataBytes()),
                 size(status.getSpace().getAvailableBytes())));
     output.line(progress(status.getLayout()));
+    List<MemberShare> shares = status.getLayout().getMembersList();
+    if (shares.stream().anyMatch(MemberShare::hasIsLossHealable)) {
+      output.line(healing(shares));
+    }
+  }
+
+  private static String healing(List<MemberShare> shares) {
+    List<String> names =
+        shares.stream()
+            .filter(share -> share.getPartitions() > 0 && !share.getIsLossHealable())
+            .map(share -> share.getMember().getName())
+            .toList();
+    return names.isEmpty()
+        ? "healing: possible after the loss of any one member"
+        : "healing: NOT possible after the loss of "
+            + String.join(" or ", names)
+            + "; that needs more room, members or zones";
   }
 
   static String progress(LayoutStatus layout) {
@@ -67,6 +85,9 @@ final class LayoutTable {
     }
     if (share.getMember().getIsAway()) {
       return "AWAY";
+    }
+    if (share.getMember().getIsFull()) {
+      return "full";
     }
     return share.getIncomingPartitions() > 0 ? "filling" : "active";
   }

@@ -13,13 +13,16 @@ const percent = (partitions) => `${Math.ceil((100 * partitions) / PARTITIONS)}%`
  * The rows of a node's card about its share of the data.
  * @param {Message} share a MemberShare
  */
-export function shareFacts({ member, partitions, targetPartitions, heldBytes, isDrained }) {
+export function shareFacts(share) {
+  const { member, partitions, targetPartitions, heldBytes, isDrained, isLossHealable } = share;
   return [
     ["Share", `${percent(partitions)} of the data, ${size(heldBytes)}`],
     targetPartitions !== partitions && ["Target", percent(targetPartitions)],
     member.isDraining && ["State", isDrained ? "Drained: it can be removed" : "Draining"],
     member.isAway &&
       !member.isDraining && ["State", partitions > 0 ? "Away" : "Away: others hold its data"],
+    member.isFull && ["Moves", "It has no room for more"],
+    partitions > 0 && isLossHealable === false && ["If lost", "Its copies cannot be rebuilt"],
   ];
 }
 
