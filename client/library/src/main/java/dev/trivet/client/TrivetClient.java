@@ -6,6 +6,7 @@ import dev.trivet.client.internal.routing.Endpoint;
 import dev.trivet.client.internal.routing.EndpointResolverProvider;
 import dev.trivet.client.internal.routing.LeaderFirstProvider;
 import dev.trivet.client.internal.routing.LeaderHint;
+import dev.trivet.client.internal.routing.MemberDiscovery;
 import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.routing.Reconnect;
 import dev.trivet.client.internal.routing.TcpKeepalive;
@@ -261,12 +262,29 @@ public final class TrivetClient implements AutoCloseable {
       SslContext tls = tls();
       encrypt(channel, tls);
       return new TrivetClient(
-          TcpKeepalive.noticed(channel).build(),
+          withDiscovery(TcpKeepalive.noticed(channel), parsed, tls),
           parsed.stream().map(Endpoint::toString).toList(),
           deadline,
           login,
           tls);
     }
+  }
+
+  private static ManagedChannel withDiscovery(
+      NettyChannelBuilder channel, List<Endpoint> endpoints, @Nullable SslContext tls) {
+    MemberDiscovery discovery =
+        new MemberDiscovery(
+            endpoints,
+            member -> {
+              NettyChannelBuilder probe =
+                  NettyChannelBuilder.forTarget(EndpointResolverProvider.target(List.of(member)));
+              Builder.encrypt(probe, tls);
+              return probe.build();
+            });
+    ManagedChannel connection =
+        channel.setNameResolverArg(MemberDiscovery.ARGUMENT, discovery).build();
+    discovery.start(connection);
+    return connection;
   }
 
   /** Not done in a static initializer, because gRPC's registries take locks. */

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,30 +34,40 @@ final class EndpointResolver extends NameResolver {
 
   private static final long UNKNOWN_SECONDS = 5;
 
-  private final List<Endpoint> endpoints;
+  private final List<Endpoint> configured;
+  private final @Nullable MemberDiscovery discovery;
   private final SynchronizationContext context;
   private final ScheduledExecutorService timer;
   private final Executor lookups = task -> Thread.ofVirtual().name("trivet-resolve").start(task);
   private Listener2 listener = new NoListener();
   private final Map<Endpoint, List<SocketAddress>> known = new HashMap<>();
   private @Nullable ScheduledHandle next;
+
+  /** The configured and the discovered ones. Does not change during a lookup. */
+  private List<Endpoint> endpoints;
+
   private boolean lookingUp;
   private boolean stopped;
 
   EndpointResolver(List<Endpoint> endpoints, NameResolver.Args args) {
-    this.endpoints = List.copyOf(endpoints);
+    this.configured = List.copyOf(endpoints);
+    this.endpoints = configured;
+    this.discovery = args.getArg(MemberDiscovery.ARGUMENT);
     this.context = args.getSynchronizationContext();
     this.timer = args.getScheduledExecutorService();
   }
 
   @Override
   public String getServiceAuthority() {
-    return endpoints.getFirst().toString();
+    return configured.getFirst().toString();
   }
 
   @Override
   public void start(Listener2 channel) {
     listener = channel;
+    if (discovery != null) {
+      discovery.onChange(() -> context.execute(this::refresh));
+    }
     refresh();
   }
 
@@ -66,6 +77,7 @@ final class EndpointResolver extends NameResolver {
       return;
     }
     lookingUp = true;
+    endpoints = wanted();
     cancelNext();
     lookups.execute(
         () -> {
@@ -92,6 +104,7 @@ final class EndpointResolver extends NameResolver {
       return;
     }
     known.putAll(found);
+    known.keySet().retainAll(endpoints);
     if (!found.keySet().containsAll(endpoints)) {
       next = context.schedule(this::refresh, UNKNOWN_SECONDS, TimeUnit.SECONDS, timer);
     }
@@ -103,6 +116,15 @@ final class EndpointResolver extends NameResolver {
                         Status.UNAVAILABLE.withDescription("cannot resolve any of " + hosts()))
                     : StatusOr.fromValue(groups()))
             .build());
+    if (!endpoints.equals(wanted())) {
+      refresh();
+    }
+  }
+
+  private List<Endpoint> wanted() {
+    return discovery == null
+        ? configured
+        : Stream.concat(configured.stream(), discovery.added().stream()).toList();
   }
 
   private List<String> hosts() {
