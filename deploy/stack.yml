@@ -46,6 +46,8 @@ x-deploy: &deploy
 x-environment: &environment
   # Set here because node.options, being a config, cannot change. Remove it to deploy an image that has no S3.
   TRIVET_SERVE_S3: "0.0.0.0:9000"
+  # How long key history is kept, such as 24h; by default for ever. Older images ignore this name, but would reject an unknown option.
+  TRIVET_STACK_KEY_HISTORY: "${TRIVET_STACK_KEY_HISTORY:-0}"
   TRIVET_INITIAL: "n1=${TRIVET_STACK_HOST_1:?}:2380/${TRIVET_STACK_HOST_1:?}:2381/${TRIVET_STACK_HOST_1:?}:2379,n2=${TRIVET_STACK_HOST_2:?}:2380/${TRIVET_STACK_HOST_2:?}:2381/${TRIVET_STACK_HOST_2:?}:2379,n3=${TRIVET_STACK_HOST_3:?}:2380/${TRIVET_STACK_HOST_3:?}:2381/${TRIVET_STACK_HOST_3:?}:2379"
 
 services:

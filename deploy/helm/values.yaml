@@ -28,6 +28,8 @@ nodes:
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
+  # How long the history of keys is kept; 0 for ever. Empty: 24h in a new release, and unchanged in an upgrade.
+  keyHistory: ""
   # Further options of `trivet serve`.
   extraArgs: []
 

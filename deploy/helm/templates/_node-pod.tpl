@@ -64,6 +64,7 @@ spec:
         {{- end }}
       env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - {name: TRIVET_STACK_KEY_HISTORY, value: {{ include "trivet.keyHistory" . | quote }}}
         # For commands under kubectl exec.
         {{- include "trivet.clientEnv" (list . "root" "root-password") | nindent 8 }}
       ports:

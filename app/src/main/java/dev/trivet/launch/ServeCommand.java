@@ -183,6 +183,7 @@ final class ServeCommand implements Callable<Integer> {
               + " (default: the file of --secret).")
   private @Nullable Path accessKeySecret;
 
+  @Mixin private final CompactionOptions compaction = new CompactionOptions();
   @Mixin private final TlsOptions tls = new TlsOptions();
 
   @Option(
@@ -413,7 +414,8 @@ final class ServeCommand implements Callable<Integer> {
           metricNameLimit,
           CrossOrigin.parse(cors),
           s3Options(),
-          accessKeySecret == null ? clusterSecret : ClusterSecret.read(accessKeySecret));
+          accessKeySecret == null ? clusterSecret : ClusterSecret.read(accessKeySecret),
+          compaction.read());
     } catch (IllegalArgumentException | ArithmeticException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(String.valueOf(e.getMessage()), e);
     }

@@ -272,6 +272,10 @@ public final class Node implements AutoCloseable {
     PartitionMoves moves = new PartitionMoves(localExtents, placement, replica, System::nanoTime);
     closer.add(new MoveDuties(placement, moves)).start();
     report.add(fields -> fields.setMoveError(moves.stallError()));
+    AutoCompaction compaction =
+        closer.add(new AutoCompaction(replica, store, options.keyRetention()));
+    report.add(compaction::addTo);
+    compaction.start();
     CleanerDuty cleaner = closer.add(new CleanerDuty(store, replica, extents, disk));
     cleaner.start();
     ClientApi api =

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param origins the origins of web pages that may read its client port's responses
  * @param s3 null if the node does not serve S3
  * @param accessKeySecret what the secret keys of S3 access keys are derived from
+ * @param keyRetention how much key history it keeps while it is the leader
  */
 public record NodeOptions(
     String name,
@@ -47,7 +48,8 @@ public record NodeOptions(
     @Nullable Integer metricNameLimit,
     CrossOrigin origins,
     @Nullable S3Options s3,
-    ClusterSecret accessKeySecret) {
+    ClusterSecret accessKeySecret,
+    KeyRetention keyRetention) {
   public NodeOptions {
     if (data.toAbsolutePath().toString().contains(",")) {
       throw new IllegalArgumentException(
@@ -94,7 +96,8 @@ public record NodeOptions(
         null,
         CrossOrigin.ANY,
         null,
-        secret);
+        secret,
+        new KeyRetention.All());
   }
 
   /** A copy with other space limits. */
@@ -113,7 +116,8 @@ public record NodeOptions(
         metricNameLimit,
         origins,
         s3,
-        accessKeySecret);
+        accessKeySecret,
+        keyRetention);
   }
 
   /** A copy with other certificates. */
@@ -132,7 +136,8 @@ public record NodeOptions(
         metricNameLimit,
         origins,
         s3,
-        accessKeySecret);
+        accessKeySecret,
+        keyRetention);
   }
 
   /** A copy with an S3 port. */
@@ -151,7 +156,8 @@ public record NodeOptions(
         metricNameLimit,
         origins,
         other,
-        accessKeySecret);
+        accessKeySecret,
+        keyRetention);
   }
 
   /** The credentials that the ports between nodes require. */

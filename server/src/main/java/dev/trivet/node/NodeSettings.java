@@ -30,6 +30,13 @@ final class NodeSettings {
     all.put("max-txn-ops", options.limits().operations());
     all.put("quota", options.space().quotaBytes());
     all.put("disk-reserve", options.space().reserveBytes());
+    all.put(
+        "auto-compaction-retention",
+        switch (options.keyRetention()) {
+          case KeyRetention.All _ -> "0";
+          case KeyRetention.Period period -> period.length().toSeconds() + "s";
+          case KeyRetention.Revisions revisions -> revisions.count() + " revisions";
+        });
     all.put("cors", String.join(",", new TreeSet<>(options.origins().allowed())));
     S3Options s3 = options.s3();
     all.put("s3", s3 == null ? "" : s3.address());

@@ -28,10 +28,13 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LRUCache;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksObject;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -318,6 +321,19 @@ final class OpenDatabase implements OpenTables {
   @Override
   public void stopReclaiming() {
     reclaimer.stop();
+  }
+
+  @Override
+  public long fileBytes(Table table, byte[] from, byte[] toExclusive) {
+    ColumnFamilyHandle family = families.find(table);
+    try (Slice start = new Slice(from);
+        Slice limit = new Slice(toExclusive)) {
+      return family == null
+          ? 0
+          : database
+              .getApproximateSizes(
+                  family, List.of(new Range(start, limit)), SizeApproximationFlag.INCLUDE_FILES)[0];
+    }
   }
 
   @Override

@@ -41,6 +41,11 @@ interface OpenTables extends AutoCloseable {
 
   Store.Size size();
 
+  /** An estimate of what a range of rows takes in files; 0 if there are no files. */
+  default long fileBytes(Table table, byte[] from, byte[] toExclusive) {
+    return 0;
+  }
+
   @Override
   void close();
 

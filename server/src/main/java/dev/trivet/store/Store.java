@@ -207,6 +207,16 @@ public final class Store implements AutoCloseable {
     }
   }
 
+  /** An estimate of what a range of rows takes in table files. No row is read. */
+  public long fileBytes(Table table, byte[] from, byte[] toExclusive) {
+    views.acquire();
+    try {
+      return open.fileBytes(table, from, toExclusive);
+    } finally {
+      views.release();
+    }
+  }
+
   /** Whether a view that was opened for a long scan should be closed now. Thread-safe. */
   public boolean isWaitingForViews() {
     return views.hasWaiters();

@@ -15,6 +15,7 @@ final class StackVariables {
   static final String DRIVER_PASSWORD = "TRIVET_STACK_DRIVER_PASSWORD";
   static final String MEMORY = "TRIVET_STACK_NODE_MEMORY";
   static final String MTU = "TRIVET_STACK_MTU";
+  static final String KEY_HISTORY = "TRIVET_STACK_KEY_HISTORY";
   static final String CONFIG_PREFIX = "trivet-node-";
 
   private StackVariables() {}
@@ -28,6 +29,7 @@ final class StackVariables {
     Deployment.NUMBERS.forEach(
         number -> variables.put("TRIVET_STACK_HOST_" + number, hosts.get(number - 1)));
     variables.put("TRIVET_STACK_SECRET", secret(deployment, "trivet-secret", Secrets.CLUSTER));
+    variables.put(KEY_HISTORY, keyHistory(deployment));
     if (isSecure) {
       variables.put(AUTHORITY, secret(deployment, Deployment.CA_FILE, Secrets.CA));
       variables.put(
@@ -56,6 +58,15 @@ final class StackVariables {
       }
     }
     return variables;
+  }
+
+  /** Only a new cluster discards history. An uninstalled one has left its secret with its data. */
+  private static String keyHistory(Deployment deployment) {
+    if (deployment.nodes().isEmpty()) {
+      return Secrets.of(Secrets.CLUSTER, deployment.secrets()).isEmpty() ? "24h" : "0";
+    }
+    String running = deployment.anyNode().variable(KEY_HISTORY);
+    return running.isEmpty() ? "0" : running;
   }
 
   /**

@@ -291,6 +291,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       if (answer != null) {
         status
             .setIsReachable(true)
+            .setHasAutoCompaction(answer.getHasAutoCompaction())
+            .setKeyHistoryRevisions(answer.getKeyHistoryRevisions())
+            .setKeyHistoryBytes(answer.getKeyHistoryBytes())
             .setAppliedIndex(answer.getAppliedIndex())
             .setMissingExtents(answer.getMissingExtents())
             .setVersion(answer.getVersion())

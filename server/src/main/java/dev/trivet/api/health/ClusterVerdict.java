@@ -90,6 +90,7 @@ public final class ClusterVerdict {
     findings.addAll(Findings.ofSpace(status, alarms.isOutOfSpace()));
     findings.addAll(Findings.ofBackups(status.getBackup(), status.getClockMillis()));
     status.getMembersList().forEach(member -> joining(member).ifPresent(findings::add));
+    Findings.ofKeyHistory(status).ifPresent(findings::add);
     findings.sort(Comparator.comparing(Finding::getLevel).reversed());
     return verdict(summary(findings, unready), findings).setHasQuorum(true).build();
   }

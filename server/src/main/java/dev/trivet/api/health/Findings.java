@@ -22,6 +22,8 @@ final class Findings {
   private static final long FULL_BYTES = 64L << 20;
 
   private static final int LOW_DISK_PARTS = 10;
+  private static final long LARGE_HISTORY_REVISIONS = 1_000_000;
+  private static final long LARGE_HISTORY_BYTES = 1L << 30;
 
   /** A daily backup may take two hours. */
   private static final Duration MAX_BACKUP_AGE = Duration.ofHours(26);
@@ -90,6 +92,25 @@ final class Findings {
                 Kind.MOVES_BLOCKED,
                 "Data cannot move (" + layout.getBlockedReason() + ")",
                 "start the members that are down, delete data, or add a server with 'trivet cluster add --storage NAME'"));
+  }
+
+  /** Only the leader's setting has an effect. */
+  static Optional<Finding> ofKeyHistory(ClusterStatusResponse status) {
+    return status.getMembersList().stream()
+        .filter(member -> member.getIsLeader() && !member.getHasAutoCompaction())
+        .filter(
+            leader ->
+                leader.getKeyHistoryRevisions() >= LARGE_HISTORY_REVISIONS
+                    || leader.getKeyHistoryBytes() >= LARGE_HISTORY_BYTES)
+        .findFirst()
+        .map(
+            leader ->
+                warning(
+                    Kind.KEY_HISTORY_LARGE,
+                    "The key history has grown to %d revisions and about %d MiB"
+                        .formatted(
+                            leader.getKeyHistoryRevisions(), leader.getKeyHistoryBytes() >> 20),
+                    "start every node with --auto-compaction-retention 24h, or run 'trivet compact REVISION'"));
   }
 
   static List<Finding> ofBackups(BackupStatus backups, long nowMillis) {

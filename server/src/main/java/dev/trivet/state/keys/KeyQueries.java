@@ -6,6 +6,8 @@ import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.RangeResponse;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.Rows;
+import dev.trivet.store.Store;
+import dev.trivet.store.Table;
 import java.util.function.Consumer;
 
 /** Reads keys from a view or an uncommitted batch. */
@@ -78,5 +80,13 @@ public final class KeyQueries {
   /** Whether compacted history is still to be removed. */
   public static boolean hasCompactionBacklog(Rows rows) {
     return Compaction.isDue(rows);
+  }
+
+  /** An estimate of the disk space of the versions that were written after a revision. */
+  public static long historyBytes(Store store, long afterRevision) {
+    return store.fileBytes(
+        Table.VERSION,
+        KeyTables.revisionsFrom(afterRevision + 1),
+        KeyTables.revisionsFrom(Long.MAX_VALUE));
   }
 }

@@ -186,6 +186,30 @@ final class ClusterVerdictTest {
     assertThat(finding.getNextStep()).startsWith("start n3");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "999999, 1023, false, OK",
+    "1000000, 1, false, WARNING",
+    "2000, 1024, false, WARNING",
+    "1000000, 1024, true, OK"
+  })
+  void aLargeKeyHistoryIsAFindingUnlessTheLeaderCompactsIt(
+      long revisions, long mebibytes, boolean compacts, Level expected) {
+    ClusterStatusResponse.Builder status = status("up up up");
+    status
+        .getMembersBuilder(0)
+        .setIsLeader(true)
+        .setKeyHistoryRevisions(revisions)
+        .setKeyHistoryBytes(mebibytes << 20)
+        .setHasAutoCompaction(compacts);
+
+    Verdict verdict = ClusterVerdict.of(status.build(), NO_ALARMS);
+
+    assertThat(verdict.getLevel()).isEqualTo(expected);
+    assertThat(verdict.getFindingsList())
+        .allMatch(finding -> finding.getKind() == Finding.Kind.KEY_HISTORY_LARGE);
+  }
+
   private static ClusterStatusResponse.Builder spread(String members, String sets) {
     ClusterStatusResponse.Builder status = status(members);
     status.getMembersBuilderList().stream().skip(3).forEach(member -> member.setRole("LEARNER"));

@@ -1,0 +1,142 @@
+package dev.trivet.node;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.proto.etcd.CompactionRequest;
+import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.peer.ObserveNodeResponse;
+import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.entry.Counter;
+import dev.trivet.state.keys.KeyQueries;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures the key history, and on the leader compacts what is beyond the retention.
+ *
+ * <p>Revisions have no timestamps, so every node samples the current one on its monotonic clock. A
+ * new leader therefore continues at once, and a node that lags or has restarted only keeps more.
+ * The command is that of a client's compaction, which every release applies.
+ */
+final class AutoCompaction implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AutoCompaction.class);
+  private static final int SAMPLES_PER_PERIOD = 24;
+  private static final long REVISION_MODE_MILLIS = Duration.ofMinutes(5).toMillis();
+  private static final long PROPOSAL_SECONDS = 10;
+
+  /** Root exists whenever authentication is on. */
+  private static final Asker ROOT = Asker.newBuilder().setUser("root").build();
+
+  private final CommandLog log;
+  private final Store store;
+  private final KeyRetention retention;
+  private final PeriodicTask task =
+      new PeriodicTask(
+          "auto-compaction",
+          Duration.ofSeconds(1),
+          () -> round(TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+
+  /** The oldest first, and none older than one period. Confined to the task's thread. */
+  private final Deque<Sample> samples = new ArrayDeque<>();
+
+  /** The revision to compact at. Confined to the task's thread. */
+  private long dueRevision;
+
+  private volatile long historyRevisions;
+  private volatile long historyBytes;
+
+  private record Sample(long millis, long revision) {}
+
+  AutoCompaction(CommandLog log, Store store, KeyRetention retention) {
+    this.log = log;
+    this.store = store;
+    this.retention = retention;
+  }
+
+  void start() {
+    task.start();
+  }
+
+  @Override
+  public void close() {
+    task.close();
+  }
+
+  /** Thread-safe. */
+  void addTo(ObserveNodeResponse.Builder report) {
+    report
+        .setHasAutoCompaction(!(retention instanceof KeyRetention.All))
+        .setKeyHistoryRevisions(historyRevisions)
+        .setKeyHistoryBytes(historyBytes);
+  }
+
+  void round(long nowMillis) throws InterruptedException, ExecutionException, TimeoutException {
+    long revision;
+    long compacted;
+    boolean isCorrupt;
+    try (ReadView view = store.view()) {
+      revision = Counter.REVISION.in(view);
+      compacted = Counter.COMPACTED_REVISION.in(view);
+      isCorrupt = Counter.CORRUPT_ALARMS.in(view) > 0;
+    }
+    historyRevisions = Math.max(0, revision - compacted);
+    historyBytes = KeyQueries.historyBytes(store, compacted);
+    advance(new Sample(nowMillis, revision));
+    // Revision 1 is the empty store, which has no history. Apply would reject the other cases.
+    if (dueRevision > Math.max(1, compacted)
+        && dueRevision <= revision
+        && !isCorrupt
+        && log.leadership().isSelf()) {
+      compact();
+    }
+  }
+
+  private void advance(Sample now) {
+    switch (retention) {
+      case KeyRetention.All _ -> {}
+      case KeyRetention.Period(Duration length) -> {
+        if (isSampleDue(now, length.toMillis() / SAMPLES_PER_PERIOD)) {
+          samples.addLast(now);
+        }
+        while (!samples.isEmpty() && now.millis - samples.getFirst().millis >= length.toMillis()) {
+          dueRevision = samples.removeFirst().revision;
+        }
+      }
+      case KeyRetention.Revisions(long count) -> {
+        if (isSampleDue(now, REVISION_MODE_MILLIS)) {
+          samples.clear();
+          samples.addLast(now);
+          dueRevision = now.revision - count;
+        }
+      }
+    }
+  }
+
+  private boolean isSampleDue(Sample now, long intervalMillis) {
+    return samples.isEmpty() || now.millis - samples.getLast().millis >= intervalMillis;
+  }
+
+  private void compact() throws InterruptedException, ExecutionException, TimeoutException {
+    Command command =
+        Command.newBuilder()
+            .setCompact(CompactionRequest.newBuilder().setRevision(dueRevision))
+            .setAskedBy(ROOT)
+            .build();
+    // A client may have compacted further meanwhile.
+    if (!log.propose(command).get(PROPOSAL_SECONDS, TimeUnit.SECONDS).outcome().hasRefusal()) {
+      LOG.info(
+          getMarker("AutoCompaction.compacted"),
+          "compacted the key history before revision {}",
+          dueRevision);
+    }
+  }
+}
