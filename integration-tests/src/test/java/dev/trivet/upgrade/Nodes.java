@@ -42,6 +42,13 @@ final class Nodes implements AutoCloseable {
     version.start(get(name), addresses);
   }
 
+  /** Starts a node that waits to be added to a running cluster. */
+  void startJoining(String name, Version version, Nodes cluster) throws IOException {
+    Map<String, NodeProcess.Addresses> all = new TreeMap<>(addresses);
+    all.putAll(cluster.addresses);
+    version.start(get(name), all);
+  }
+
   /** Stops a running node with SIGTERM and expects a clean exit. */
   void stop(String name) throws InterruptedException {
     assertAllRunning();

@@ -12,6 +12,8 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.proto.layout.MemberShare;
+import dev.trivet.proto.log.ClusterSettings;
 import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.Status;
 import java.io.IOException;
@@ -198,6 +200,48 @@ final class RollingUpgradeIT {
       onOldMount.assertHolds(oldCommits);
       nodes.assertAllRunning();
     }
+  }
+
+  @Test
+  void aGrownClusterHealsWithMixedVersionsAndIsFinalizedWithoutItsLostMember() throws Exception {
+    Version released = Version.released(Release.V0_3, directory);
+    try (Nodes nodes = newNodes();
+        Nodes added = new Nodes(directory, Map.of("n4", NodeProcess.Addresses.free()));
+        TrivetClient root = SampleData.root(nodes.endpoints())) {
+      startAll(nodes, released);
+      added.startJoining("n4", released, nodes);
+      SampleData.write(nodes.endpoints());
+      await()
+          .ignoreException(TrivetException.class)
+          .until(() -> root.cluster().addStorage("n4", "").getMembersCount() == 4);
+      nodes.restart("n1", Version.current());
+      makeLeader(root, "n1");
+      awaitPartitions(root, 192, 192, 192, 192);
+
+      added.get("n4").kill();
+      var _ = root.settings().change(ClusterSettings.newBuilder().setHealAfterMillis(5000).build());
+      awaitPartitions(root, 256, 256, 256, 0);
+      var _ = root.settings().change(ClusterSettings.newBuilder().setHealAfterMillis(0).build());
+      nodes.restart("n2", Version.current());
+      nodes.restart("n3", Version.current());
+
+      await()
+          .ignoreException(TrivetException.class)
+          .until(() -> root.settings().finalizeUpgrade().getFeatureLevel() == FeatureLevel.HIGHEST);
+      SampleData.verifyAsRoot(nodes.endpoints());
+      nodes.assertAllRunning();
+    }
+  }
+
+  private static void awaitPartitions(TrivetClient root, Integer... expected) {
+    await()
+        .atMost(Nodes.LIMIT)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(
+            () ->
+                assertThat(root.cluster().status().getLayout().getMembersList())
+                    .map(MemberShare::getPartitions)
+                    .containsExactly(expected));
   }
 
   private static void awaitProgress(PgbenchDatabase... databases) throws IOException {

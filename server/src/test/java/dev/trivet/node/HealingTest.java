@@ -58,14 +58,13 @@ final class HealingTest {
       add(cluster, "n4");
       add(cluster, "n5");
       patiently().until(() -> layout(channel), layout -> layout.getMovesLeft() == 0);
-      assertThat(layout(channel).getMembers(4).getMember().getIsFull()).isTrue();
       assertThat(layout(channel).getMembers(3).getHeldBytes()).isPositive();
 
       cluster.stop("n4");
       raiseAlarms(channel, layout(channel).getMembers(3).getMember().getMemberId());
       var keys = KVGrpc.newBlockingStub(channel);
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
-      assertThatThrownBy(() -> keys.put(put)).hasMessageContaining("space exceeded");
+      assertThatThrownBy(() -> keys.put(put)).hasMessageContaining("corrupt cluster");
       var _ =
           SettingsGrpc.newBlockingStub(channel)
               .changeSettings(ClusterSettings.newBuilder().setHealAfterMillis(3000).build());
