@@ -237,6 +237,15 @@ public enum ErrorCode {
       1,
       Effect.FAILED,
       "check --repo, its permissions and free space, and the S3 endpoint and access key"),
+  SOURCE_UNUSABLE(
+      Status.Code.FAILED_PRECONDITION,
+      "the S3 server to import from cannot be read",
+      "InternalError",
+      500,
+      Errno.EIO,
+      1,
+      Effect.FAILED,
+      "check the source's URL, --region and access key, then repeat the command to resume"),
   DOCKER_FAILED(
       Status.Code.FAILED_PRECONDITION,
       "a request to a Docker daemon failed",
@@ -757,7 +766,7 @@ public enum ErrorCode {
       Errno.ENOTEMPTY,
       1,
       Effect.REJECTED,
-      "delete its objects first"),
+      "delete its objects first, or destroy them with 'trivet bucket rm --force'"),
   OBJECT_NOT_FOUND(
       Status.Code.NOT_FOUND,
       "no such object",

@@ -1,6 +1,7 @@
 package dev.trivet.api;
 
 import dev.trivet.api.accesskeys.AccessKeysService;
+import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.accesskeys.SecretKeys;
 import dev.trivet.api.accesskeys.StoredCredentials;
 import dev.trivet.api.admin.AdminService;
@@ -50,6 +51,7 @@ import dev.trivet.api.port.Served;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.api.transfers.TransfersService;
 import dev.trivet.api.volumes.FramedReads;
 import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
@@ -269,6 +271,7 @@ public final class ClientApi implements AutoCloseable {
             monitoring.service(),
             new BlobsService(log, objects, authInterceptor),
             new ObjectsService(log, objects, authInterceptor, floors.limits(), headers::complete),
+            new TransfersService(log, objects, authInterceptor),
             new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
             new VolumesService(
                 volumeLog,
@@ -282,7 +285,13 @@ public final class ClientApi implements AutoCloseable {
                 log, floors.store(), floors.hub().mountSignals(), authInterceptor),
             admin,
             new BackupsService(
-                patient, floors.store(), floors.extents(), space, authInterceptor, about(floors)),
+                patient,
+                floors.store(),
+                floors.extents(),
+                space,
+                authInterceptor,
+                about(floors),
+                new PortableKeys(secretKeys)),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), authInterceptor),
             new AccessKeysService(patient, floors.store(), secretKeys, authInterceptor),

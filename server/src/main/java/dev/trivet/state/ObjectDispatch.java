@@ -15,6 +15,7 @@ import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.ObjectTransaction;
 import dev.trivet.proto.blobs.PutObject;
 import dev.trivet.proto.blobs.TransactionResult;
+import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
 import dev.trivet.proto.log.BucketRecord;
@@ -32,6 +33,7 @@ import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.ObjectWrites;
 import dev.trivet.state.objects.TagDigests;
+import dev.trivet.state.objects.TransferSteps;
 import dev.trivet.state.objects.Uploads;
 
 /** Authorizes an {@link ObjectCommand} and applies it atomically. */
@@ -107,6 +109,7 @@ final class ObjectDispatch {
         requireWrite(command.getAbortUpload().getBucket());
         yield Uploads.abort(context, command.getAbortUpload());
       }
+      case TRANSFER -> transfer(command.getTransfer());
       case TRANSACTION ->
           ObjectResult.newBuilder().setTransaction(transact(command.getTransaction())).build();
       case KIND_NOT_SET ->
@@ -134,6 +137,15 @@ final class ObjectDispatch {
   private ObjectResult complete(CompleteUpload command) {
     requireWrite(command.getUpload().getBucket());
     return Uploads.complete(context, command);
+  }
+
+  private ObjectResult transfer(TransferStep step) {
+    BucketRecord bucket = bucket(TransferSteps.target(step).getBucket());
+    access.requireWrite(bucket);
+    if (step.hasSource()) {
+      access.requireAdminister(bucket);
+    }
+    return TransferSteps.apply(context, step, access.owner());
   }
 
   /** Permissions for the keys were checked before. */

@@ -102,8 +102,11 @@ final class BackupCalls {
   }
 
   /** One attempt: another would read another instant, so the caller must start over. */
-  void readRows(Consumer<BackupPart> receiver) {
-    stream(BackupsGrpc.getReadRowsMethod(), ReadRowsRequest.getDefaultInstance(), receiver);
+  void readRows(boolean isEncrypted, Consumer<BackupPart> receiver) {
+    stream(
+        BackupsGrpc.getReadRowsMethod(),
+        ReadRowsRequest.newBuilder().setWithPortableKeys(isEncrypted).build(),
+        receiver);
   }
 
   byte[] readExtent(ByteString id, long offset, int length) {

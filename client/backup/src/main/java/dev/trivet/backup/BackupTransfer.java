@@ -113,6 +113,7 @@ public final class BackupTransfer {
     BackupIndex.Builder index = BackupIndex.newBuilder();
     Set<ByteString> extentsOfSection = new HashSet<>();
     calls.readRows(
+        repository.isEncrypted(),
         part -> {
           switch (part.getKindCase()) {
             case HEAD -> index.setHead(part.getHead());

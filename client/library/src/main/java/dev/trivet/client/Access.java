@@ -6,6 +6,7 @@ import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
+import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.api.GetRoleRequest;
 import dev.trivet.proto.api.StorageAccessGrpc;
@@ -102,6 +103,13 @@ public final class Access {
   /** Creates an S3 access key with a description or restrictions. */
   public AccessKey createAccessKey(CreateAccessKeyRequest request) {
     return attempts.write(AccessKeysGrpc.getCreateMethod(), request);
+  }
+
+  /**
+   * Stores an S3 access key that another server issued. Needs the root role and feature level 7.
+   */
+  public AccessKey importAccessKey(ImportAccessKeyRequest request) {
+    return attempts.writeIdempotent(AccessKeysGrpc.getImportMethod(), request);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.trivet.client;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.internal.rpc.Tokens;
+import dev.trivet.client.internal.transfer.Transfers;
 import dev.trivet.client.objects.MultipartUploads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -55,6 +56,7 @@ public final class Blobs {
   private final Attempts attempts;
   private final Tokens tokens;
   private final MultipartUploads uploads;
+  private final Transfers transfers;
 
   /**
    * @param limit the timeout of all calls except transfers
@@ -62,6 +64,7 @@ public final class Blobs {
   Blobs(ClientContext clientContext, Duration limit) {
     this.channel = clientContext.channel();
     this.uploads = new MultipartUploads(clientContext, limit, TRANSFER_PATIENCE);
+    this.transfers = new Transfers(clientContext, limit, TRANSFER_PATIENCE);
     this.tokens = clientContext.tokens();
     this.attempts = new Attempts(clientContext, limit);
   }
@@ -309,5 +312,10 @@ public final class Blobs {
    */
   public MultipartUploads uploads() {
     return uploads;
+  }
+
+  /** Not for applications: the calls behind the command line's resumable uploads and imports. */
+  public Transfers transfers() {
+    return transfers;
   }
 }

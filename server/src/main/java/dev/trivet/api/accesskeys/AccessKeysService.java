@@ -1,5 +1,7 @@
 package dev.trivet.api.accesskeys;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Caller;
@@ -11,6 +13,7 @@ import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyResponse;
+import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import dev.trivet.proto.log.Command;
@@ -20,11 +23,17 @@ import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
+import java.security.MessageDigest;
 import java.util.regex.Pattern;
 
 /** The gRPC service AccessKeys. */
 public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
   private static final int MAX_TEXT_BYTES = 256;
+  private static final int MIN_SECRET_BYTES = 8;
+
+  /** Slashes and commas separate the fields of a signature. */
+  private static final Pattern IMPORTED_ID = Pattern.compile("[!-~&&[^/,]]{3,128}");
+
   private static final Pattern BUCKET_PREFIX = Pattern.compile("[a-z0-9.-]{0,63}");
 
   private final CommandLog log;
@@ -55,6 +64,52 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
           }
           return describe(key).setSecretAccessKey(secretKeys.secretKeyOf(key)).build();
         });
+  }
+
+  @Override
+  public void import_(ImportAccessKeyRequest request, StreamObserver<AccessKey> observer) {
+    Calls.answer(observer, () -> describe(importKey(request)).build());
+  }
+
+  private AccessKeyRecord importKey(ImportAccessKeyRequest request) {
+    requireImportable(request);
+    String id = request.getAccessKeyId();
+    Command.Builder create =
+        Command.newBuilder()
+            .setCreateAccessKey(
+                secretKeys.importedKey(
+                    validated(request.getSettings()), id, request.getSecretAccessKey()));
+    // If the id exists, the outcome is the stored key.
+    AccessKeyRecord key = propose(create).getAccessKey();
+    if (secretKeys.statusOf(key) == AccessKey.Status.WRONG_SECRET) {
+      var _ =
+          propose(
+              Command.newBuilder()
+                  .setDeleteAccessKey(DeleteAccessKeyRequest.newBuilder().setAccessKeyId(id)));
+      key = propose(create).getAccessKey();
+    }
+    if (!key.getSettings().equals(request.getSettings())
+        || !MessageDigest.isEqual(
+            secretKeys.secretKeyOf(key).getBytes(UTF_8),
+            request.getSecretAccessKeyBytes().toByteArray())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "access key " + id + " exists with another secret key, user or options; delete it first");
+    }
+    return key;
+  }
+
+  /** The messages quote neither value, because a user may have swapped them. */
+  private static void requireImportable(ImportAccessKeyRequest request) {
+    if (!IMPORTED_ID.matcher(request.getAccessKeyId()).matches()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "an access key id has 3 to 128 printable ASCII characters, without spaces, slashes and commas");
+    }
+    requireShort("a secret key", request.getSecretAccessKeyBytes());
+    if (request.getSecretAccessKeyBytes().size() < MIN_SECRET_BYTES
+        || request.getSecretAccessKey().chars().anyMatch(Character::isISOControl)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a secret key has at least " + MIN_SECRET_BYTES + " bytes, and no control characters");
+    }
   }
 
   @Override
@@ -134,6 +189,7 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
         .setBucketPrefix(settings.getBucketPrefix())
         .setDescription(settings.getDescription())
         .setCreatedMillis(key.getCreatedMillis())
+        .setIsImported(SecretKeys.isImported(key))
         .setStatus(secretKeys.statusOf(key));
   }
 }

@@ -9,7 +9,9 @@ import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import javax.crypto.Cipher;
 import javax.crypto.Mac;
+import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -19,6 +21,8 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * <p>A key that was created without a secret file depends on its random salt alone, and keeps
  * working when the nodes get a file.
+ *
+ * <p>The secret key of an imported key cannot be derived. The derived value encrypts it instead.
  */
 public final class SecretKeys {
   private static final String PURPOSE = "trivet access keys 1";
@@ -28,6 +32,8 @@ public final class SecretKeys {
   private static final int SALT_BYTES = 32;
   private static final int FINGERPRINT_BYTES = 8;
   private static final int SECRET_KEY_BYTES = 20;
+  private static final int NONCE_BYTES = 12;
+  private static final int TAG_BITS = 128;
 
   private final byte[] masterKey;
   private final byte[] unprotectedKey = ClusterSecret.NONE.deriveKey(PURPOSE);
@@ -58,6 +64,28 @@ public final class SecretKeys {
         .build();
   }
 
+  AccessKeyRecord importedKey(CreateAccessKeyRequest settings, String id, String secretKey) {
+    return encrypt(newKey(settings).toBuilder().setId(id).build(), secretKey);
+  }
+
+  static boolean isImported(AccessKeyRecord key) {
+    return !key.getEncryptedSecret().isEmpty();
+  }
+
+  /** Makes an imported key independent of the secret file: the result reveals its secret key. */
+  AccessKeyRecord portable(AccessKeyRecord key) {
+    return isImported(key) && statusOf(key) == AccessKey.Status.PROTECTED
+        ? encrypt(key.toBuilder().clearFingerprint().build(), secretKeyOf(key))
+        : key;
+  }
+
+  /** Puts an unprotected imported key under this node's secret file, if it has one. */
+  AccessKeyRecord protect(AccessKeyRecord key) {
+    return isImported(key) && statusOf(key) == AccessKey.Status.UNPROTECTED
+        ? encrypt(key.toBuilder().setFingerprint(fingerprint).build(), secretKeyOf(key))
+        : key;
+  }
+
   AccessKey.Status statusOf(AccessKeyRecord key) {
     if (key.getFingerprint().isEmpty()) {
       return AccessKey.Status.UNPROTECTED;
@@ -68,12 +96,40 @@ public final class SecretKeys {
   }
 
   /**
-   * Forty hexadecimal digits, which need no quoting in a shell, a URL or a configuration file.
+   * The imported secret key, or forty hexadecimal digits, which need no quoting in a shell, a URL
+   * or a configuration file.
    *
    * @throws dev.trivet.errors.TrivetException ACCESS_KEY_NOT_FOUND if the key was created under
    *     another secret file
    */
   String secretKeyOf(AccessKeyRecord key) {
+    return isImported(key)
+        ? crypt(Cipher.DECRYPT_MODE, key, key.getEncryptedSecret()).toStringUtf8()
+        : HexFormat.of().formatHex(derive(key), 0, SECRET_KEY_BYTES);
+  }
+
+  private AccessKeyRecord encrypt(AccessKeyRecord key, String secretKey) {
+    return key.toBuilder()
+        .setEncryptedSecret(crypt(Cipher.ENCRYPT_MODE, key, ByteString.copyFromUtf8(secretKey)))
+        .build();
+  }
+
+  /** The nonce is fixed: each import has a random salt, so an AES key encrypts only one text. */
+  private ByteString crypt(int mode, AccessKeyRecord key, ByteString input) {
+    try {
+      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+      cipher.init(
+          mode,
+          new SecretKeySpec(derive(key), "AES"),
+          new GCMParameterSpec(TAG_BITS, new byte[NONCE_BYTES]));
+      return ByteString.copyFrom(cipher.doFinal(input.toByteArray()));
+    } catch (GeneralSecurityException e) {
+      throw ErrorCode.DATA_CORRUPT.exception(
+          "the stored secret of access key " + key.getId() + " is damaged", e);
+    }
+  }
+
+  private byte[] derive(AccessKeyRecord key) {
     AccessKey.Status status = statusOf(key);
     if (status == AccessKey.Status.WRONG_SECRET) {
       throw ErrorCode.ACCESS_KEY_NOT_FOUND.exception(
@@ -84,8 +140,7 @@ public final class SecretKeys {
       byte[] macKey = status == AccessKey.Status.PROTECTED ? masterKey : unprotectedKey;
       mac.init(new SecretKeySpec(macKey, mac.getAlgorithm()));
       mac.update(key.getSalt().toByteArray());
-      byte[] derived = mac.doFinal(key.getIdBytes().toByteArray());
-      return HexFormat.of().formatHex(derived, 0, SECRET_KEY_BYTES);
+      return mac.doFinal(key.getIdBytes().toByteArray());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java runtime has HmacSHA256", e);
     }

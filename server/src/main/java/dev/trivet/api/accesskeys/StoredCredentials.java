@@ -42,7 +42,8 @@ public final class StoredCredentials implements Credentials {
     CreateAccessKeyRequest settings = key.getSettings();
     KeyScope scope = new KeyScope(settings.getReadOnly(), settings.getBucketPrefix());
     return new Credential(
-        new Identity(settings.getUser(), accessKeyId, scope), secretKeys.secretKeyOf(key));
+        new Identity(settings.getUser(), accessKeyId, scope, key.getEncryptedSecret()),
+        secretKeys.secretKeyOf(key));
   }
 
   private @Nullable AccessKeyRecord findLocally(String accessKeyId) {

@@ -68,6 +68,8 @@ final class AuditedCalls {
     add(DELETION, "trivet.v1.Objects", "Delete");
     add(MAY_DELETE, "trivet.v1.Objects", "Transact");
     add(ALWAYS, "trivet.v1.Objects", "UpdateBucket");
+    add(NEVER, "trivet.transfers.v1.Transfers", "Apply Put");
+    add(ALWAYS, "trivet.transfers.v1.Transfers", "UpdateObject ImportConfig");
     add(NEVER, "trivet.v1.Volumes", "GetVolume ListVolumes OpenSession RenewSession CloseSession");
     add(NEVER, "trivet.v1.Volumes", "Lookup GetAttributes ReadDirectory GetXattrs Seek");
     add(NEVER, "trivet.v1.Volumes", "DescribeSession ReadFile ReadRange WriteExtent Mutate");
@@ -83,7 +85,7 @@ final class AuditedCalls {
     add(NEVER, "trivet.v1.StorageAccess", "GetRole");
     add(ALWAYS, "trivet.v1.StorageAccess", "Grant Revoke");
     add(NEVER, "trivet.accesskeys.v1.AccessKeys", "List");
-    add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete");
+    add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete Import");
     add(NEVER, "trivet.console.v1.Console", "GetOverview");
     add(ALWAYS, "trivet.console.v1.Console", "PresignUrl");
     add(NEVER, "trivet.console.v1.BucketSettings", "GetBucket GetPolicy GetLifecycle");

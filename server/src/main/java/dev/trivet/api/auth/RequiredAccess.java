@@ -44,10 +44,12 @@ enum RequiredAccess {
           // The state and the services also check the caller's access to the bucket or volume.
           Map.entry("trivet.v1.Blobs", USER),
           Map.entry("trivet.v1.Objects", USER),
+          Map.entry("trivet.transfers.v1.Transfers", USER),
           Map.entry("trivet.v1.Volumes", USER),
           Map.entry("trivet.volumes.v1.VolumeSnapshots", USER),
           Map.entry("trivet.sharing.v1.SharedMounts", USER),
           Map.entry("trivet.accesskeys.v1.AccessKeys", USER),
+          Map.entry("trivet.accesskeys.v1.AccessKeys/Import", ROOT),
           Map.entry("trivet.v1.Admin/Status", USER),
           Map.entry("trivet.monitor.v1.Monitor", USER_OR_MORE),
           Map.entry("trivet.console.v1.Console/GetOverview", JUDGED),

@@ -1,6 +1,7 @@
 package dev.trivet.api.backup;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.admin.AdminService;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
@@ -39,6 +40,7 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
+import java.util.function.Consumer;
 
 /** Trivet's service Backups. Methods block. */
 public final class BackupsService extends BackupsGrpc.BackupsImplBase {
@@ -50,6 +52,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   private final SpaceMonitor space;
   private final AuthInterceptor authInterceptor;
   private final AdminService.About about;
+  private final PortableKeys accessKeys;
   private final SecureRandom random = new SecureRandom();
 
   public BackupsService(
@@ -58,13 +61,15 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
       ExtentStorage extents,
       SpaceMonitor space,
       AuthInterceptor authInterceptor,
-      AdminService.About about) {
+      AdminService.About about,
+      PortableKeys accessKeys) {
     this.log = log;
     this.store = store;
     this.extents = extents;
     this.space = space;
     this.authInterceptor = authInterceptor;
     this.about = about;
+    this.accessKeys = accessKeys;
   }
 
   @Override
@@ -104,8 +109,9 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
                   .setTakenMillis(about.clock().millis())
                   .setVersion(about.version())
                   .build();
-          new JournalBarrier(log, store)
-              .readClosed(view -> BackupExport.read(view, head, replies::send));
+          Consumer<BackupPart> target =
+              request.getWithPortableKeys() ? accessKeys.exportingTo(replies::send) : replies::send;
+          new JournalBarrier(log, store).readClosed(view -> BackupExport.read(view, head, target));
         });
   }
 
@@ -144,7 +150,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
           if (request.hasChunk() && space.isAtHardLimit()) {
             throw space.noSpace();
           }
-          return propose(log, request);
+          return propose(log, accessKeys.restored(request));
         });
   }
 

@@ -74,7 +74,7 @@ public final class ObjectStore {
   }
 
   /** Commands through a log that signs them for the current gRPC call. */
-  ObjectWriter writer(CommandLog signing) {
+  public ObjectWriter writer(CommandLog signing) {
     return new ObjectWriter(this, gate(signing), Requester.user(""));
   }
 
@@ -83,7 +83,7 @@ public final class ObjectStore {
   }
 
   /** Queries for the caller of a gRPC call. */
-  ObjectReader reader(Rows rows, Caller caller) {
+  public ObjectReader reader(Rows rows, Caller caller) {
     return reader(rows, new Requester(caller.storage(rows).caller(), List.of()));
   }
 

@@ -12,6 +12,7 @@ import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.PutObject;
 import dev.trivet.proto.blobs.PutPart;
+import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
@@ -88,6 +89,13 @@ public final class ObjectWriter {
   /** Makes the received bytes durable and commits them as an object. */
   public ObjectResult put(PutObject put, ContentUpload content) {
     return apply(ObjectCommand.newBuilder().setPut(put.toBuilder().setContent(content.commit())));
+  }
+
+  /** The same for a transfer step that is a put. */
+  public ObjectResult put(TransferStep step, ContentUpload content) {
+    TransferStep.Builder filled = step.toBuilder();
+    filled.getPutBuilder().setContent(content.commit());
+    return apply(ObjectCommand.newBuilder().setTransfer(filled));
   }
 
   /** Makes the received bytes durable and commits them as a part. */

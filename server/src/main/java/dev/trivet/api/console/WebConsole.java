@@ -56,7 +56,8 @@ public final class WebConsole {
                   "RoleGrantPermission",
                   "RoleRevokePermission")),
           Map.entry("trivet.v1.StorageAccess", List.of("GetRole", "Grant", "Revoke")),
-          Map.entry("trivet.accesskeys.v1.AccessKeys", List.of("List", "Create", "Delete")),
+          Map.entry(
+              "trivet.accesskeys.v1.AccessKeys", List.of("List", "Create", "Delete", "Import")),
           Map.entry(
               "trivet.v1.Blobs",
               List.of("ListBuckets", "CreateBucket", "DeleteBucket", "DeleteBlob")),

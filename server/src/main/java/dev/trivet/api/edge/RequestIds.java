@@ -8,6 +8,7 @@ import dev.trivet.proto.api.ObjectsGrpc;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.LeaseGrpc;
+import dev.trivet.proto.internal.transfers.TransfersGrpc;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.RequestId;
 import dev.trivet.proto.volumes.VolumeSnapshotsGrpc;
@@ -68,6 +69,7 @@ public final class RequestIds implements ServerInterceptor {
               ObjectsGrpc.getCreateUploadMethod(),
               ObjectsGrpc.getCompleteUploadMethod(),
               ObjectsGrpc.getAbortUploadMethod(),
+              TransfersGrpc.getApplyMethod(),
               VolumesGrpc.getCreateVolumeMethod(),
               VolumesGrpc.getCloneVolumeMethod(),
               VolumeSnapshotsGrpc.getCreateMethod(),

@@ -25,7 +25,7 @@ public enum Api {
       case "etcdserverpb.Watch" -> WATCH;
       case "etcdserverpb.Lease" -> LEASE;
       case "v3lockpb.Lock", "v3electionpb.Election" -> LOCK;
-      case "trivet.v1.Blobs", "trivet.v1.Objects" -> BLOB;
+      case "trivet.v1.Blobs", "trivet.v1.Objects", "trivet.transfers.v1.Transfers" -> BLOB;
       case "trivet.v1.Volumes", "trivet.sharing.v1.SharedMounts" -> VOLUME;
       default -> ADMIN;
     };

@@ -92,6 +92,7 @@ public final class SpaceGate {
   private static boolean takesSpace(ObjectCommand command) {
     return switch (command.getKindCase()) {
       case CREATE_BUCKET, COPY, CREATE_UPLOAD -> true;
+      case TRANSFER -> command.getTransfer().hasCreateUpload();
       case TRANSACTION ->
           command.getTransaction().getOperationsList().stream()
               .anyMatch(operation -> operation.hasPut() || operation.hasCopy());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The access keys of the S3 API: commands and queries.
  *
  * <p>A key is deleted with its user. While authentication is off, a key may name a user that does
- * not exist. The state holds no secret keys.
+ * not exist. The state holds no secret key in the clear.
  */
 public final class AccessKeyTable {
   private static final int MAX_KEYS = 5_000;
@@ -58,7 +58,8 @@ public final class AccessKeyTable {
     if (rules.isEnabled() && AuthRows.user(context.rows(), user) == null) {
       return EntryContext.refuse(ErrorCode.USER_NOT_FOUND);
     }
-    // A node may propose the same command twice. Ids are random, so it is the same key.
+    // A node may propose the same command twice. A random id is then the same key; for an
+    // imported id, the proposer compares the result.
     AccessKeyRecord stored = find(context.rows(), key.getId());
     if (stored == null) {
       List<AccessKeyRecord> all = all(context.rows());

@@ -56,6 +56,10 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.getObject().hasTransfer()
+        || !command.getCreateAccessKey().getEncryptedSecret().isEmpty()) {
+      return LARGE_DATA;
+    }
     if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
       return SHORT_LEASES;
     }

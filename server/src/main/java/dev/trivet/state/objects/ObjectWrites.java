@@ -105,7 +105,8 @@ public final class ObjectWrites {
   }
 
   private static Manifest.Builder copyOf(Manifest source, CopyObject command) {
-    Manifest.Builder copy = source.toBuilder().clearRetention().clearLegalHold();
+    Manifest.Builder copy =
+        source.toBuilder().clearRetention().clearLegalHold().clearImportedFrom();
     ObjectAttributes.Builder taken = command.getAttributes().toBuilder();
     if (command.getReplaceMetadata()) {
       copy.clearContentType().clearMetadata().clearHeaders();

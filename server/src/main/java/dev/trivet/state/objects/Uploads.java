@@ -68,6 +68,11 @@ public final class Uploads {
   }
 
   public static ObjectResult create(EntryContext context, CreateUpload command, String user) {
+    return create(context, command, user, "");
+  }
+
+  static ObjectResult create(
+      EntryContext context, CreateUpload command, String user, String resumeToken) {
     ObjectForms.requireKey(command.getKey());
     ObjectForms.requireValid(command.getAttributes());
     Checksums.requireValidForUpload(command.getChecksum());
@@ -80,6 +85,7 @@ public final class Uploads {
             .setUploadId(HexFormat.of().toHexDigits(context.next(Counter.OBJECT_VERSION)))
             .setCreatedMillis(context.timeMillis())
             .setInitiator(user)
+            .setResumeToken(resumeToken)
             .setAttributes(command.getAttributes());
     if (command.getChecksum().getAlgorithm() != Checksum.Algorithm.NONE) {
       upload.setChecksum(command.getChecksum());

@@ -1,5 +1,6 @@
 package dev.trivet.api.auth;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +16,7 @@ import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc.AccessKeysBlockingStub;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
+import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthUserDeleteRequest;
@@ -76,6 +78,27 @@ final class AccessKeysTest {
 
     var _ = user.delete(deletion(own));
     assertThatThrownBy(() -> user.delete(deletion(own))).hasMessageContaining("no such access key");
+  }
+
+  @Test
+  void onlyRootImportsAKey() {
+    cluster.addUser("key mover");
+    AccessKeysBlockingStub user =
+        AccessKeysGrpc.newBlockingStub(GuardedCluster.as(cluster.nodes.follower(0), "key mover"));
+    ImportAccessKeyRequest request =
+        ImportAccessKeyRequest.newBuilder()
+            .setSettings(of("key mover"))
+            .setAccessKeyId("mover")
+            .setSecretAccessKey("an old secret")
+            .build();
+
+    AdvisoriesTest.assertDenied(() -> user.import_(request));
+    AccessKey key = root.import_(request);
+
+    assertThat(key.getSecretAccessKey()).isEmpty();
+    for (ApiNode node : cluster.nodes.nodes) {
+      assertThat(requireNonNull(find(node, key)).secret()).isEqualTo("an old secret");
+    }
   }
 
   @Test

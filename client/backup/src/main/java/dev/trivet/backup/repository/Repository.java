@@ -120,6 +120,10 @@ public final class Repository {
         + HexFormat.of().toHexDigits(random);
   }
 
+  public boolean isEncrypted() {
+    return options.passphrase() != null;
+  }
+
   public Progress progress() {
     return options.progress();
   }

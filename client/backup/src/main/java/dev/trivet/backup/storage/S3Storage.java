@@ -11,20 +11,11 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
-import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
-import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.DeleteObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
@@ -36,8 +27,6 @@ import software.amazon.awssdk.utils.Md5Utils;
  * given key: it reads no AWS profile, and never asks for instance metadata.
  */
 public final class S3Storage implements Storage {
-  private static final int ATTEMPTS = 6;
-
   /** The server's address and the credentials. */
   public record Endpoint(URI uri, String region, String accessKeyId, String secretKey) {
     @Override
@@ -59,37 +48,7 @@ public final class S3Storage implements Storage {
     this.endpoint = endpoint;
     this.bucket = bucket;
     this.prefix = prefix;
-    this.client =
-        S3Client.builder()
-            .endpointOverride(endpoint.uri())
-            .region(Region.of(endpoint.region()))
-            .credentialsProvider(
-                StaticCredentialsProvider.create(
-                    AwsBasicCredentials.create(endpoint.accessKeyId(), endpoint.secretKey())))
-            // The environment could select the mode "auto", which asks the instance for its region.
-            .defaultsMode(DefaultsMode.LEGACY)
-            .dualstackEnabled(false)
-            .fipsEnabled(false)
-            .forcePathStyle(true)
-            .disableS3ExpressSessionAuth(true)
-            // Many S3 servers support neither trailing checksums nor signed chunks.
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-            .overrideConfiguration(
-                config ->
-                    config
-                        .defaultProfileFile(ProfileFile.aggregator().build())
-                        .retryStrategy(
-                            AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                .maxAttempts(ATTEMPTS)
-                                .build()))
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder()
-                    .connectionTimeout(Duration.ofSeconds(10))
-                    .socketTimeout(Duration.ofSeconds(60))
-                    .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false)))
-            .build();
+    this.client = S3Clients.create(endpoint, null, List.of());
   }
 
   @Override
@@ -190,7 +149,7 @@ public final class S3Storage implements Storage {
   }
 
   /** The SDK's own texts for these failures name Java classes. */
-  static String reason(RuntimeException failure) {
+  public static String reason(RuntimeException failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof UnknownHostException) {
         return "unknown host";

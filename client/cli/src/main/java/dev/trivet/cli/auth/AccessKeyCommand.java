@@ -5,14 +5,13 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.accesskeys.AccessKey;
-import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
+import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code trivet access-key}. */
@@ -27,37 +26,9 @@ public final class AccessKeyCommand {
       description =
           "Create a key with a user's rights, or fewer. The secret key is shown only once.")
   int create(
-      @Mixin Connection connection,
-      @Mixin Output output,
-      @Parameters(
-              paramLabel = "USER",
-              description = "The user; any name while authentication is off.")
-          String user,
-      @Option(names = "--read-only", description = "The key cannot change anything.")
-          boolean isReadOnly,
-      @Option(
-              names = "--bucket-prefix",
-              paramLabel = "PREFIX",
-              defaultValue = "",
-              description = "The key is valid only for buckets whose names start with this.")
-          String bucketPrefix,
-      @Option(
-              names = "--description",
-              paramLabel = "TEXT",
-              defaultValue = "",
-              description = "What the key is for.")
-          String description) {
+      @Mixin Connection connection, @Mixin Output output, @Mixin AccessKeySettings settings) {
     try (TrivetClient client = connection.connect()) {
-      AccessKey key =
-          client
-              .access()
-              .createAccessKey(
-                  CreateAccessKeyRequest.newBuilder()
-                      .setUser(user)
-                      .setReadOnly(isReadOnly)
-                      .setBucketPrefix(bucketPrefix)
-                      .setDescription(description)
-                      .build());
+      AccessKey key = client.access().createAccessKey(settings.request());
       output.show(
           () -> key,
           () -> List.of(key.getAccessKeyId(), key.getSecretAccessKey()),
@@ -70,6 +41,42 @@ public final class AccessKeyCommand {
                   "The node runs without --secret, so anyone who can read a data directory can compute it.");
             }
           });
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "import",
+      description =
+          "Store an access key of another S3 server, so that its clients keep working. Needs the root role.",
+      footer = {
+        "The input holds one key: the id and the secret key on two lines, AWS_ or MINIO_ variables,",
+        "a profile of the AWS CLI, rclone or s3cmd, or the JSON or CSV file of a web console.",
+        "Example: trivet access-key import alice credentials.json"
+      })
+  int importKey(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Mixin AccessKeySettings settings,
+      @Parameters(
+              index = "1",
+              paramLabel = "FILE",
+              arity = "0..1",
+              defaultValue = "-",
+              description = "The file with the key. Default: standard input.")
+          String file) {
+    ImportAccessKeyRequest request =
+        CredentialsText.read(file).setSettings(settings.request()).build();
+    try (TrivetClient client = connection.connect()) {
+      AccessKey key = client.access().importAccessKey(request);
+      output.show(
+          () -> key,
+          () -> List.of(key.getAccessKeyId()),
+          () -> output.line("imported access key " + key.getAccessKeyId()));
+      if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
+        output.hint(
+            "The key was imported without --secret on the node, so anyone who can read a data directory can decrypt it.");
+      }
       return 0;
     }
   }

@@ -61,7 +61,8 @@ public final class S3Authorizer {
   /** Authorizes a further action of the same request, such as reading the source of a copy. */
   public Requester requireAlso(
       Requester requester, Identity identity, AccessRequest request, Rows rows) {
-    if (!identity.isAnonymous() && AccessKeyTable.find(rows, identity.accessKeyId()) == null) {
+    if (!identity.isAnonymous()
+        && !identity.isOf(AccessKeyTable.find(rows, identity.accessKeyId()))) {
       throw S3AuthException.unknownKey(identity.accessKeyId());
     }
     requireScope(identity.scope(), request);

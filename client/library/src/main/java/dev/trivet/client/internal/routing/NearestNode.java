@@ -2,6 +2,7 @@ package dev.trivet.client.internal.routing;
 
 import com.google.protobuf.Empty;
 import dev.trivet.proto.api.BlobsGrpc;
+import dev.trivet.proto.api.ObjectsGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -50,7 +51,10 @@ public final class NearestNode implements ClientInterceptor {
   private static final int SAMPLES = 8;
 
   private static final Set<String> BLOB_TRANSFERS =
-      Set.of(BlobsGrpc.SERVICE_NAME + "/PutBlob", BlobsGrpc.SERVICE_NAME + "/GetBlob");
+      Set.of(
+          BlobsGrpc.SERVICE_NAME + "/PutBlob",
+          BlobsGrpc.SERVICE_NAME + "/GetBlob",
+          ObjectsGrpc.SERVICE_NAME + "/UploadPart");
 
   /** Errors that any node would have returned. */
   private static final Set<Status.Code> NOT_THE_NODES_FAULT =
