@@ -100,6 +100,13 @@ final class OutputFormsIT {
           Use.of("blob du", "forms", "[1-9][0-9]*\n"),
           Use.of("blob sync", "trivet:forms/ SCRATCH/sync-@", "(?s).*kept\n.*"),
           Use.after("blob mb quota-@", "blob update", "quota-@ --quota 1g", ""),
+          Use.of("bucket create", "made-@ --versioning enabled", ""),
+          Use.of("bucket ls", "", "(?s).*forms\n.*"),
+          Use.of("bucket inspect", "forms", "forms\n"),
+          Use.after("bucket create quota-@", "bucket update", "quota-@ --quota 1g", ""),
+          Use.after(
+              "blob cp --create-bucket FILE trivet:gone-@/", "bucket rm", "gone-@ --force", ""),
+          Use.refused("bucket import", "no-url " + S3_KEY, 2),
           Use.of("bench mount", "SCRATCH --rows create-sync-1 --seconds 0.1", "[0-9.]+\n"),
           Use.of("volume create", "form-@", "form-[0-9]+\n"),
           Use.of("volume inspect", "kept", "0\n"),
@@ -136,6 +143,7 @@ final class OutputFormsIT {
           Use.after("user add i@:p;user grant-role i@ root", "user revoke-role", "i@ root", ""),
           Use.of("access-key create", "k@", "TK\\w{18}\n[0-9a-f]{40}\n"),
           Use.after("access-key create l@", "access-key ls", "l@", "TK\\w{18}\n"),
+          Use.of("access-key import", "mover SCRATCH/key", "old-id\n"),
           Use.refused("access-key rm", "TKNONE", 3),
           Use.of("blob presign", "forms/kept --s3-endpoint s3.invalid " + S3_KEY, "http://\\S+\n"),
           Use.refused("bench s3", "s3.invalid --clients 0 " + S3_KEY, 2),
@@ -219,6 +227,7 @@ final class OutputFormsIT {
     cluster.awaitReady(Duration.ofMinutes(2));
     client = TestClients.connect(cluster.endpoints());
     Files.writeString(folder.resolve("file"), "some bytes");
+    Files.writeString(folder.resolve("key"), "old-id old-secret");
     for (String command :
         List.of(
             "put form/key 1",

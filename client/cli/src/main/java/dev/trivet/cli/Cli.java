@@ -11,6 +11,7 @@ import dev.trivet.cli.auth.UserCommand;
 import dev.trivet.cli.backup.BackupCommand;
 import dev.trivet.cli.bench.BenchCommand;
 import dev.trivet.cli.blob.BlobCommand;
+import dev.trivet.cli.blob.BucketCommand;
 import dev.trivet.cli.coordination.ElectCommand;
 import dev.trivet.cli.coordination.LeaseCommand;
 import dev.trivet.cli.coordination.LockCommand;
@@ -129,6 +130,7 @@ public final class Cli {
         new ElectCommand(),
         new CompactCommand(),
         new BlobCommand(),
+        new BucketCommand(),
         new VolumeCommand(),
         new MountCommand(),
         new UmountCommand(),

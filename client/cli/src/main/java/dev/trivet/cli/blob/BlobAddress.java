@@ -28,6 +28,15 @@ record BlobAddress(String bucket, String key) {
     return new BlobAddress(bucket, slash < 0 ? "" : place.substring(slash + 1));
   }
 
+  /** Parses the name of a bucket, which may be written as an address without a key. */
+  static String parseBucket(String text) {
+    BlobAddress address = parse(text);
+    if (!address.key.isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("'" + text + "' has a key; expected only BUCKET");
+    }
+    return address.bucket;
+  }
+
   /** Parses the address of one blob. */
   static BlobAddress parseWithKey(String text) {
     BlobAddress address = parse(text);

@@ -4,13 +4,8 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.api.ListBucketsResponse;
-import dev.trivet.proto.blobs.Conditions;
-import dev.trivet.proto.blobs.DeleteObjects;
-import dev.trivet.proto.blobs.DeletedObject;
-import dev.trivet.proto.blobs.Deletion;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.log.BucketRecord;
@@ -32,7 +27,9 @@ import picocli.CommandLine.Parameters;
       BlobSyncCommand.class,
       BlobStatCommand.class,
       BlobDuCommand.class,
-      BlobUpdateCommand.class
+      BlobUpdateCommand.class,
+      BlobRmCommand.class,
+      BucketRmCommand.AsBlobRb.class
     })
 public final class BlobCommand {
   @Command(
@@ -80,7 +77,7 @@ public final class BlobCommand {
                         version.getKey())));
   }
 
-  private static void listBuckets(TrivetClient client, Output output) {
+  static void listBuckets(TrivetClient client, Output output) {
     var buckets = client.blobs().buckets();
     if (output.isJson()) {
       output.message(ListBucketsResponse.newBuilder().addAllBuckets(buckets).build());
@@ -149,47 +146,6 @@ public final class BlobCommand {
     }
   }
 
-  @Command(
-      name = "rm",
-      description = "Delete a blob.",
-      footer = "Example: trivet blob rm photos/2026/photo.jpg")
-  int remove(
-      @Mixin Connection connection,
-      @Mixin Output output,
-      @Parameters(paramLabel = "BUCKET/KEY", description = "The blob.") String place,
-      @Option(
-              names = "--version-id",
-              paramLabel = "ID",
-              defaultValue = "",
-              description = "Destroy this version or delete marker.")
-          String versionId) {
-    BlobAddress blob = BlobAddress.parseWithKey(place);
-    try (TrivetClient client = connection.connect()) {
-      if (versionId.isEmpty()) {
-        client.blobs().delete(blob.bucket(), blob.key());
-      } else {
-        removeVersion(client, blob, versionId);
-      }
-      output.done("deleted " + (versionId.isEmpty() ? "" : "version " + versionId + " of ") + blob);
-      return 0;
-    }
-  }
-
-  private static void removeVersion(TrivetClient client, BlobAddress blob, String versionId) {
-    // With a condition, a version that does not exist is an error.
-    Deletion.Builder deletion =
-        Deletion.newBuilder()
-            .setKey(blob.key())
-            .setVersionId(versionId)
-            .setConditions(Conditions.newBuilder().addIfMatch("*"));
-    DeleteObjects request =
-        DeleteObjects.newBuilder().setBucket(blob.bucket()).addObjects(deletion).build();
-    DeletedObject result = client.blobs().deleteAll(request).getFirst();
-    if (!result.getErrorCode().isEmpty()) {
-      throw ErrorCode.valueOf(result.getErrorCode()).exception(result.getErrorMessage());
-    }
-  }
-
   @Command(name = "mb", description = "Create a bucket.", footer = "Example: trivet blob mb photos")
   int makeBucket(
       @Mixin Connection connection,
@@ -201,21 +157,6 @@ public final class BlobCommand {
     try (TrivetClient client = connection.connect()) {
       client.blobs().createBucket(bucket);
       output.done("created bucket " + bucket);
-      return 0;
-    }
-  }
-
-  @Command(
-      name = "rb",
-      description = "Remove an empty bucket.",
-      footer = "Example: trivet blob rb photos")
-  int removeBucket(
-      @Mixin Connection connection,
-      @Mixin Output output,
-      @Parameters(paramLabel = "BUCKET", description = "The bucket.") String bucket) {
-    try (TrivetClient client = connection.connect()) {
-      client.blobs().deleteBucket(bucket);
-      output.done("removed bucket " + bucket);
       return 0;
     }
   }

@@ -9,6 +9,7 @@ import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
+import dev.trivet.transfer.FileUpload;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Parameters;
       "a pipe, or '-' for standard input or output. A DST that is a directory or ends with '/'",
       "keeps the name of SRC; missing directories are created. A file appears under its name",
       "only once it is complete and verified. Write a file whose name begins",
-      "with 'trivet:' or '-' as ./NAME.",
+      "with 'trivet:' or '-' as ./NAME. Repeat an interrupted upload of a file to resume it.",
       "Example: trivet blob cp --create-bucket photo.jpg trivet:photos/2026/"
     })
 final class BlobCpCommand implements Callable<Integer> {
@@ -43,6 +44,7 @@ final class BlobCpCommand implements Callable<Integer> {
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
+  @Mixin private final PartSizeOption partSize = new PartSizeOption();
 
   @Parameters(paramLabel = "SRC", index = "0", description = "The source.")
   private String source = "";
@@ -67,14 +69,15 @@ final class BlobCpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     boolean isUpload = BlobAddress.isUpload(source, destination);
+    long partBytes = partSize.bytes(output);
     try (TrivetClient client = connection.connect()) {
       if (isRecursive) {
         TreeTransfer.Options options =
-            new TreeTransfer.Options(false, false, false, createsBucket, contentType);
+            new TreeTransfer.Options(false, false, false, createsBucket, contentType, partBytes);
         return TreeTransfer.run(client.blobs(), output, options, source, destination);
       }
       if (isUpload) {
-        upload(client, BlobAddress.parse(destination));
+        upload(client, BlobAddress.parse(destination), partBytes);
       } else {
         download(client, BlobAddress.parseWithKey(source));
       }
@@ -82,7 +85,7 @@ final class BlobCpCommand implements Callable<Integer> {
     }
   }
 
-  private void upload(TrivetClient client, BlobAddress place) throws IOException {
+  private void upload(TrivetClient client, BlobAddress place, long partBytes) throws IOException {
     boolean isStandard = source.equals(STANDARD);
     Path file = Path.of(source);
     if (!isStandard && (!Files.exists(file) || Files.isDirectory(file))) {
@@ -109,9 +112,8 @@ final class BlobCpCommand implements Callable<Integer> {
             .setKey(target.key())
             .setContentType(contentType)
             .build();
-    tell(
-        "stored " + target,
-        isStandard ? client.blobs().put(header, System.in) : put(client, header, file));
+    FileUpload upload = new FileUpload(client.blobs(), header, partBytes);
+    tell("stored " + target, isStandard ? upload.put(System.in) : put(upload, file));
   }
 
   private String whyNoFile(Path file) {
@@ -122,17 +124,16 @@ final class BlobCpCommand implements Callable<Integer> {
     return source.contains("\uFFFD") ? ": if its name is not UTF-8, use '-' and < FILE" : "";
   }
 
-  /** A pipe or a device gets one attempt: a retry would store only what is left in it. */
-  private static Manifest put(TrivetClient client, PutBlobHeader header, Path file)
-      throws IOException {
+  /** A pipe or a device is opened once: opening it again would give only what is left in it. */
+  private static Manifest put(FileUpload upload, Path file) throws IOException {
     if (Files.isRegularFile(file)) {
       try (ProgressBar progress = ProgressBar.onTerminal()) {
         progress.expect(Files.size(file));
-        return client.blobs().put(header, progress.counting(() -> Files.newInputStream(file)));
+        return upload.put(file, progress::counting);
       }
     }
     try (InputStream content = Files.newInputStream(file)) {
-      return client.blobs().put(header, content);
+      return upload.put(content);
     }
   }
 

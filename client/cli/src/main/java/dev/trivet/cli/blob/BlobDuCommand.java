@@ -8,6 +8,7 @@ import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.cli.BlobUsage;
 import dev.trivet.proto.log.BucketRecord;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,9 @@ import picocli.CommandLine.Parameters;
       "Example: trivet blob du photos/2026"
     })
 final class BlobDuCommand implements Callable<Integer> {
+  /** More lines are printed in blocks, so that memory stays bounded. */
+  private static final int MAX_HELD_LINES = 1_000;
+
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
 
@@ -34,6 +38,7 @@ final class BlobDuCommand implements Callable<Integer> {
   private String place = "";
 
   private final Map<String, BlobUsage.Builder> lines = new LinkedHashMap<>();
+  private final Table table = new Table("BYTES", "BLOBS", "NAME");
   private final BlobUsage.Builder total = BlobUsage.newBuilder().setName("total");
 
   @Override
@@ -50,23 +55,38 @@ final class BlobDuCommand implements Callable<Integer> {
     }
     List<BlobUsage.Builder> all = new ArrayList<>(lines.values());
     all.add(total);
-    if (output.isJson()) {
-      all.forEach(output::message);
-    } else if (output.isValue()) {
+    print(all);
+    if (output.isValue()) {
       output.line(Long.toString(total.getSizeBytes()));
-    } else {
-      Table table = new Table("BYTES", "BLOBS", "NAME");
-      all.forEach(line -> table.row(line.getSizeBytes(), line.getObjectCount(), line.getName()));
-      table.print(output);
     }
     return 0;
+  }
+
+  private void print(Collection<BlobUsage.Builder> finished) {
+    if (output.isJson()) {
+      finished.forEach(output::message);
+    } else if (!output.isValue()) {
+      finished.forEach(
+          line -> table.row(line.getSizeBytes(), line.getObjectCount(), line.getName()));
+      table.flush(output);
+    }
   }
 
   /** Blobs directly in the directory count under its own name. */
   private void add(BlobAddress directory, ListedBlob blob) {
     int slash = blob.getKey().indexOf('/', directory.key().length());
     String parent = slash < 0 ? directory.key() : blob.getKey().substring(0, slash + 1);
-    add(directory.bucket() + "/" + parent, 1, blob.getManifest().getSizeBytes());
+    String name = directory.bucket() + "/" + parent;
+    if (lines.size() >= MAX_HELD_LINES && !lines.containsKey(name)) {
+      // The keys of a subdirectory are adjacent, so only the directory's own line can still grow.
+      BlobUsage.Builder own = lines.remove(directory.bucket() + "/" + directory.key());
+      print(lines.values());
+      lines.clear();
+      if (own != null) {
+        lines.put(own.getName(), own);
+      }
+    }
+    add(name, 1, blob.getManifest().getSizeBytes());
   }
 
   private void add(String name, long count, long bytes) {

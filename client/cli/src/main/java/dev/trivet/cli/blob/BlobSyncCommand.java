@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
 final class BlobSyncCommand implements Callable<Integer> {
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
+  @Mixin private final PartSizeOption partSize = new PartSizeOption();
 
   @Parameters(paramLabel = "SRC", index = "0", description = "The source.")
   private String source = "";
@@ -42,7 +43,12 @@ final class BlobSyncCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     TreeTransfer.Options options =
         new TreeTransfer.Options(
-            true, deletes, isDryRun, createsBucket, "application/octet-stream");
+            true,
+            deletes,
+            isDryRun,
+            createsBucket,
+            "application/octet-stream",
+            partSize.bytes(output));
     try (TrivetClient client = connection.connect()) {
       return TreeTransfer.run(client.blobs(), output, options, source, destination);
     }

@@ -1,6 +1,7 @@
 package dev.trivet.cli.blob;
 
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.transfer.Hashes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileVisitResult;
@@ -12,11 +13,8 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /** A directory whose files are named by relative keys. Links below it are never followed. */
@@ -28,15 +26,15 @@ record LocalTree(Path root) {
   }
 
   /**
-   * Everything but directories, by key.
+   * Visits everything but directories, in no order.
    *
    * @param onError gets what cannot be read or named
    */
-  SortedMap<String, BasicFileAttributes> list(BiConsumer<String, IOException> onError)
+  void walk(
+      BiConsumer<String, BasicFileAttributes> visitor, BiConsumer<String, IOException> onError)
       throws IOException {
-    SortedMap<String, BasicFileAttributes> files = new TreeMap<>();
     if (!Files.exists(root)) {
-      return files;
+      return;
     }
     Files.walkFileTree(
         root,
@@ -45,7 +43,7 @@ record LocalTree(Path root) {
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
             String key = root.relativize(file).toString();
             if (isNameOf(key, file)) {
-              files.put(key, attributes);
+              visitor.accept(key, attributes);
             } else {
               onError.accept(key, new IOException("its name is not valid in this locale"));
             }
@@ -58,7 +56,6 @@ record LocalTree(Path root) {
             return FileVisitResult.CONTINUE;
           }
         });
-    return files;
   }
 
   private boolean isNameOf(String key, Path file) {
@@ -96,29 +93,25 @@ record LocalTree(Path root) {
   }
 
   /**
-   * Whether a file has an object's content. A multipart object has no digest of its whole content;
-   * it counts as equal if the file has its size and its time, which a download gives the file.
+   * Whether a file has an object's content. A multipart object may have no digest of its whole
+   * content; it then counts as equal if the file has its size and its time, which a download gives
+   * the file.
    */
   static boolean hasContentOf(Path file, Manifest object) throws IOException {
     if (!Files.isRegularFile(file) || Files.size(file) != object.getSizeBytes()) {
       return false;
     }
     if (!object.getSha256().isEmpty()) {
-      return Arrays.equals(digest(file, "SHA-256"), object.getSha256().toByteArray());
+      return Arrays.equals(digest(file, Hashes.sha256()), object.getSha256().toByteArray());
     }
     if (object.getPartCount() == 0) {
-      return HexFormat.of().formatHex(digest(file, "MD5")).equals(object.getEtag());
+      return HexFormat.of().formatHex(digest(file, Hashes.md5())).equals(object.getEtag());
     }
     return Files.getLastModifiedTime(file).toMillis() == object.getModifiedMillis();
   }
 
-  private static byte[] digest(Path file, String algorithm) throws IOException {
-    try {
-      MessageDigest digest = MessageDigest.getInstance(algorithm);
-      Files.copy(file, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-      return digest.digest();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java platform lacks " + algorithm, e);
-    }
+  private static byte[] digest(Path file, MessageDigest digest) throws IOException {
+    Files.copy(file, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+    return digest.digest();
   }
 }

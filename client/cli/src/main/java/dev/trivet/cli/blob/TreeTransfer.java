@@ -1,5 +1,8 @@
 package dev.trivet.cli.blob;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
@@ -8,30 +11,32 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.api.PutBlobHeader;
+import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.cli.TransferSummary;
+import dev.trivet.transfer.FileUpload;
+import dev.trivet.transfer.ObjectListing;
+import dev.trivet.transfer.SortedNames;
+import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Copies between a directory and a key prefix, for {@code cp -r} and {@code sync}. A file that
  * fails is reported and the others continue, but nothing is deleted after a failure.
+ *
+ * <p>The sorted names of the files are merged with the listing of the objects, so neither list is
+ * held in memory.
  */
 final class TreeTransfer {
   /**
@@ -43,7 +48,8 @@ final class TreeTransfer {
       boolean deletes,
       boolean isDryRun,
       boolean createsBucket,
-      String contentType) {}
+      String contentType,
+      long partBytes) {}
 
   private interface Step {
     void run(String name) throws IOException;
@@ -67,10 +73,8 @@ final class TreeTransfer {
   private final LocalTree tree;
   private final ProgressBar progress = ProgressBar.onTerminal();
 
-  /** Guarded by this. */
+  @GuardedBy("this")
   private final TransferSummary.Builder summary = TransferSummary.newBuilder();
-
-  private volatile @Nullable RuntimeException fatal;
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {
@@ -107,41 +111,61 @@ final class TreeTransfer {
   }
 
   private void upload() throws IOException {
-    SortedMap<String, BasicFileAttributes> files = tree.list(this::fail);
-    SortedMap<String, Manifest> objects = prepareBucket();
-    List<String> regular = new ArrayList<>();
-    files.forEach(
-        (name, file) -> {
-          if (file.isRegularFile()) {
-            regular.add(name);
-            progress.expect(file.size());
-          } else {
-            progress.print(() -> output.hint("skipped " + name + ": not a regular file"));
+    try (SortedNames files = new SortedNames();
+        SortedNames extra = new SortedNames()) {
+      tree.walk(
+          (name, file) -> {
+            files.add(name);
+            progress.expect(file.isRegularFile() ? file.size() : 0);
+          },
+          this::fail);
+      ObjectListing objects = prepareBucket();
+      try (Workers workers = new Workers(PARALLEL)) {
+        for (Iterator<String> names = files.sorted(); names.hasNext(); ) {
+          String name = names.next();
+          while (objects.isBefore(prefix + name)) {
+            noteExtra(objects.next(), extra);
           }
-        });
-    inParallel(regular, name -> upload(name, objects.get(name)));
-    deleteAll(
-        objects.keySet().stream()
-            .filter(name -> !files.containsKey(name) && !isDirectoryMarker(name, objects))
-            .toList(),
-        name -> blobs.delete(bucket, prefix + name));
+          Manifest old = objects.isAt(prefix + name) ? objects.next().getManifest() : null;
+          submit(workers, name, _ -> upload(name, old));
+        }
+      }
+      if (options.deletes()) {
+        objects.forEachRemaining(object -> noteExtra(object, extra));
+        deleteAll(extra.sorted(), name -> blobs.delete(bucket, prefix + name));
+      }
+    }
   }
 
-  private SortedMap<String, Manifest> prepareBucket() {
+  private void noteExtra(ListedVersion object, SortedNames extra) {
+    if (options.deletes() && !isDirectoryMarker(nameOf(object), object.getManifest())) {
+      extra.add(nameOf(object));
+    }
+  }
+
+  /** Returns the objects to compare the files with. */
+  private ObjectListing prepareBucket() {
     if (options.createsBucket() && !options.isDryRun()) {
       blobs.ensureBucket(bucket);
     }
     try {
-      return options.skipsEqual() ? objects() : new TreeMap<>();
+      ObjectListing objects = objects();
+      return options.skipsEqual() && objects.hasNext() ? objects : ObjectListing.empty();
     } catch (TrivetException e) {
       if (options.createsBucket() && e.code() == ErrorCode.BUCKET_NOT_FOUND) {
-        return new TreeMap<>();
+        return ObjectListing.empty();
       }
       throw e;
     }
   }
 
   private void upload(String name, @Nullable Manifest old) throws IOException {
+    if (!Files.readAttributes(
+            tree.root().resolve(name), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+        .isRegularFile()) {
+      progress.print(() -> output.hint("skipped " + name + ": not a regular file"));
+      return;
+    }
     Path file = tree.resolve(name);
     if (old != null && isUnchanged(file, old)) {
       return;
@@ -154,14 +178,17 @@ final class TreeTransfer {
               .setKey(prefix + name)
               .setContentType(options.contentType())
               .build();
-      size = blobs.put(header, progress.counting(() -> Files.newInputStream(file))).getSizeBytes();
+      size =
+          new FileUpload(blobs, header, options.partBytes())
+              .put(file, progress::counting)
+              .getSizeBytes();
     }
     copied("upload", name, size);
   }
 
   private void download() throws IOException {
-    SortedMap<String, Manifest> objects = objects();
-    if (objects.isEmpty() && !prefix.isEmpty()) {
+    ObjectListing objects = objects();
+    if (!objects.hasNext() && !prefix.isEmpty()) {
       // A mistyped prefix must not empty the directory.
       throw ErrorCode.OBJECT_NOT_FOUND.exception(
           "no blobs under " + new BlobAddress(bucket, prefix));
@@ -170,28 +197,57 @@ final class TreeTransfer {
       ContainerFiles.requirePersistent(tree.root());
       Files.createDirectories(tree.root());
     }
-    objects.values().forEach(object -> progress.expect(object.getSizeBytes()));
-    inParallel(objects.keySet(), name -> download(name, objects));
-    if (options.deletes()) {
+    if (progress.isShown()) {
+      objects().forEachRemaining(object -> progress.expect(object.getManifest().getSizeBytes()));
+    }
+    try (SortedNames names = new SortedNames()) {
+      try (Workers workers = new Workers(PARALLEL)) {
+        while (objects.hasNext()) {
+          ListedVersion object = objects.next();
+          if (options.deletes()) {
+            names.add(nameOf(object));
+          }
+          submit(workers, nameOf(object), name -> download(name, object.getManifest()));
+        }
+      }
+      if (options.deletes()) {
+        deleteFilesExcept(Iterators.peekingIterator(names.sorted()));
+      }
+    }
+  }
+
+  private void deleteFilesExcept(PeekingIterator<String> kept) throws IOException {
+    try (SortedNames files = new SortedNames()) {
+      tree.walk(
+          (name, file) -> {
+            if (file.isRegularFile()) {
+              files.add(name);
+            }
+          },
+          this::fail);
       deleteAll(
-          tree.list(this::fail).entrySet().stream()
-              .filter(file -> file.getValue().isRegularFile())
-              .map(Map.Entry::getKey)
-              .filter(name -> !objects.containsKey(name))
-              .toList(),
+          Iterators.filter(files.sorted(), name -> !skipTo(kept, name)),
           name -> Files.delete(tree.resolve(name)));
     }
   }
 
-  private void download(String name, Map<String, Manifest> objects) throws IOException {
-    if (isDirectoryMarker(name, objects)) {
+  /** Skips the smaller names, and returns whether this one follows. */
+  private static boolean skipTo(PeekingIterator<String> names, String name) {
+    while (names.hasNext() && ObjectListing.KEY_ORDER.compare(names.peek(), name) < 0) {
+      names.next();
+    }
+    return names.hasNext() && names.peek().equals(name);
+  }
+
+  private void download(String name, Manifest listed) throws IOException {
+    if (isDirectoryMarker(name, listed)) {
       if (!name.isEmpty() && !options.isDryRun()) {
         Files.createDirectories(tree.resolve(name.substring(0, name.length() - 1)));
       }
       return;
     }
     Path file = tree.resolve(name);
-    Manifest object = Objects.requireNonNull(objects.get(name));
+    Manifest object = listed;
     if (isUnchanged(file, object)) {
       return;
     }
@@ -206,22 +262,16 @@ final class TreeTransfer {
   }
 
   /** S3 tools represent a directory as an empty object whose key ends with a slash. */
-  private static boolean isDirectoryMarker(String name, Map<String, Manifest> objects) {
-    return (name.isEmpty() || name.endsWith("/"))
-        && Objects.requireNonNull(objects.get(name)).getSizeBytes() == 0;
+  private static boolean isDirectoryMarker(String name, Manifest object) {
+    return (name.isEmpty() || name.endsWith("/")) && object.getSizeBytes() == 0;
   }
 
-  /** By the part of the key after the prefix. */
-  private SortedMap<String, Manifest> objects() {
-    SortedMap<String, Manifest> objects = new TreeMap<>();
-    blobs.forEach(
-        bucket,
-        prefix,
-        blob ->
-            objects.put(
-                blob.getKey().substring(prefix.length()),
-                blob.getManifest().toBuilder().clearExtents().clearMetadata().build()));
-    return objects;
+  private ObjectListing objects() {
+    return ObjectListing.current(blobs, bucket, prefix);
+  }
+
+  private String nameOf(ListedVersion object) {
+    return object.getKey().substring(prefix.length());
   }
 
   private boolean isUnchanged(Path file, Manifest object) throws IOException {
@@ -233,57 +283,44 @@ final class TreeTransfer {
     return true;
   }
 
-  private void deleteAll(List<String> names, Step deletion) {
-    if (!options.deletes() || names.isEmpty()) {
+  private void deleteAll(Iterator<String> names, Step deletion) {
+    if (!names.hasNext()) {
       return;
     }
     if (summary().getFailed() > 0) {
       progress.print(() -> output.hint("deleting nothing, because some files failed"));
       return;
     }
-    inParallel(
-        names,
+    Step counted =
         name -> {
           if (!options.isDryRun()) {
             deletion.run(name);
           }
           count(counts -> counts.setDeleted(counts.getDeleted() + 1));
           print("delete", name);
+        };
+    try (Workers workers = new Workers(PARALLEL)) {
+      names.forEachRemaining(name -> submit(workers, name, counted));
+    }
+  }
+
+  private void submit(Workers workers, String name, Step step) {
+    workers.submit(
+        () -> {
+          try {
+            step.run(name);
+          } catch (IOException e) {
+            fail(name, e);
+          } catch (TrivetException e) {
+            if (!OF_ONE_OBJECT.contains(e.code())) {
+              throw e;
+            }
+            fail(name, e);
+          }
         });
   }
 
-  private void inParallel(Collection<String> names, Step step) {
-    Semaphore slots = new Semaphore(PARALLEL);
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (String name : names) {
-        slots.acquireUninterruptibly();
-        if (fatal != null) {
-          break;
-        }
-        threads.execute(
-            () -> {
-              try {
-                step.run(name);
-              } catch (IOException | RuntimeException e) {
-                fail(name, e);
-              } finally {
-                slots.release();
-              }
-            });
-      }
-    }
-    RuntimeException failure = fatal;
-    if (failure != null) {
-      throw failure;
-    }
-  }
-
   private void fail(String name, Exception failure) {
-    if (failure instanceof RuntimeException other
-        && !(other instanceof TrivetException known && OF_ONE_OBJECT.contains(known.code()))) {
-      fatal = other;
-      return;
-    }
     String reason = PlainMessages.describe(failure);
     count(counts -> counts.setFailed(counts.getFailed() + 1));
     progress.print(() -> output.hint("failed " + name + ": " + reason));

@@ -6,16 +6,17 @@ import java.util.List;
 /** Rows of text in aligned columns, two spaces apart. */
 public final class Table {
   private final List<List<String>> rows = new ArrayList<>();
+  private final int[] widths;
 
   public Table(String... titles) {
     rows.add(List.of(titles));
+    widths = new int[titles.length];
   }
 
   /** A row has as many cells as there are titles. */
   public void row(Object... cells) {
-    if (cells.length != rows.getFirst().size()) {
-      throw new IllegalArgumentException(
-          cells.length + " cells for " + rows.getFirst().size() + " columns");
+    if (cells.length != widths.length) {
+      throw new IllegalArgumentException(cells.length + " cells for " + widths.length + " columns");
     }
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
@@ -24,8 +25,13 @@ public final class Table {
     rows.add(row);
   }
 
+  /** Prints the rows so far and forgets them. Later rows get columns that are at least as wide. */
+  public void flush(Output output) {
+    print(output);
+    rows.clear();
+  }
+
   public void print(Output output) {
-    int[] widths = new int[rows.getFirst().size()];
     for (List<String> row : rows) {
       for (int column = 0; column < widths.length; column++) {
         widths[column] = Math.max(widths[column], row.get(column).length());

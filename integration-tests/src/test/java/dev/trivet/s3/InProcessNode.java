@@ -1,0 +1,124 @@
+package dev.trivet.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
+import dev.trivet.Ports;
+import dev.trivet.api.s3.S3Options;
+import dev.trivet.backup.storage.S3Clients;
+import dev.trivet.backup.storage.S3Storage;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.local.CommandRun;
+import dev.trivet.local.TestClients;
+import dev.trivet.node.InProcessCluster;
+import dev.trivet.node.NodeOptions;
+import dev.trivet.peer.ClusterSecret;
+import dev.trivet.proto.blobs.ObjectTransaction;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import software.amazon.awssdk.services.s3.S3Client;
+
+/**
+ * A cluster of one node in this process, with an S3 port, an imported access key and the command
+ * line.
+ */
+final class InProcessNode implements AutoCloseable {
+  static final String KEY_ID = "old.app@site";
+  static final String SECRET = "an/old+secret=key";
+
+  final String url;
+  final TrivetClient client;
+  final S3Client s3;
+
+  private final Path directory;
+  private final InProcessCluster cluster;
+
+  /** Each directory gives another cluster secret. */
+  InProcessNode(Path directory) throws IOException {
+    this.directory = Files.createDirectories(directory);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
+    ClusterSecret secret = ClusterSecret.of("the secret of " + directory);
+    cluster =
+        new InProcessCluster(
+            directory,
+            1,
+            plain ->
+                new NodeOptions(
+                        plain.name(), plain.data(), plain.addresses(), "", secret, plain.initial())
+                    .with(new S3Options(address, List.of())));
+    cluster.awaitStart("n1");
+    url = "http://" + address;
+    client = TestClients.connect(List.of(cluster.endpoint()));
+    s3 = s3At(url);
+    Files.writeString(directory.resolve("secret"), SECRET);
+    Files.writeString(directory.resolve("key"), KEY_ID + "\n" + SECRET + "\n");
+  }
+
+  static S3Client s3At(String url) {
+    return S3Clients.create(
+        new S3Storage.Endpoint(URI.create(url), "us-east-1", KEY_ID, SECRET), null, List.of());
+  }
+
+  static byte[] randomBytes(int size) {
+    byte[] bytes = new byte[size];
+    new Random(size).nextBytes(bytes);
+    return bytes;
+  }
+
+  void importKey() {
+    run(0, "access-key import app " + directory.resolve("key"));
+  }
+
+  String importCommand(String source, String arguments) {
+    return "bucket import %s %s --access-key-id %s --secret-key-file %s"
+        .formatted(source, arguments, KEY_ID, directory.resolve("secret"));
+  }
+
+  /** Spaces separate the command's words. */
+  String[] words(String command) {
+    return (command + " --timeout 60 --endpoints " + cluster.endpoint()).split(" +");
+  }
+
+  /** Returns the output and the errors of a command that must end with this code. */
+  String run(int code, String command) {
+    CommandRun run = CommandRun.of(words(command));
+    assertThat(run.code()).as("%s: %s", command, run).isEqualTo(code);
+    return run.out() + run.err();
+  }
+
+  byte[] read(String bucket, String key) throws IOException {
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    client.blobs().get(bucket, key, content);
+    return content.toByteArray();
+  }
+
+  /** Stores each key as its own content, a hundred in a command. */
+  void putAll(String bucket, List<String> keys) {
+    client.blobs().ensureBucket(bucket);
+    for (List<String> batch : Lists.partition(keys, 100)) {
+      ObjectTransaction.Builder puts = ObjectTransaction.newBuilder();
+      batch.forEach(
+          key ->
+              puts.addOperationsBuilder()
+                  .getPutBuilder()
+                  .setBucket(bucket)
+                  .setKey(key)
+                  .getContentBuilder()
+                  .setInline(ByteString.copyFromUtf8(key)));
+      client.blobs().transact(puts.build());
+    }
+  }
+
+  @Override
+  public void close() {
+    s3.close();
+    client.close();
+    cluster.close();
+  }
+}
