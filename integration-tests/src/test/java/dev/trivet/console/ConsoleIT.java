@@ -240,6 +240,34 @@ final class ConsoleIT {
   }
 
   @Test
+  void aKeyIsImportedAndTheCommandForBucketsIsShown() throws Exception {
+    user.click("Access keys");
+    user.click("Import access key");
+    user.fill("Access key ID", " <b>old ");
+    user.fill("Secret access key", "an old secret");
+    user.fill("User", "root");
+    user.checksLayout("import-key");
+    user.submit("Import");
+    user.sees("<b>old", "Imported");
+    assertThat(root.access().accessKeys("root"))
+        .anyMatch(key -> key.getAccessKeyId().equals("<b>old") && key.getIsImported());
+    root.access().deleteAccessKey("<b>old");
+
+    user.open("buckets");
+    user.click("Import buckets");
+    user.fill("Source", "https://old.invalid:9000");
+    user.fill("Buckets", "--delete");
+    user.click("Show command");
+    user.sees("is not the name of a bucket");
+    user.fill("Buckets", "photos, logs");
+    user.click("Show command");
+    assertThat(user.valueOf("Command"))
+        .isEqualTo("trivet bucket import https://old.invalid:9000 photos logs");
+    user.checksLayout("import-buckets");
+    user.submit("Done");
+  }
+
+  @Test
   void anAccessKeyShowsItsSecretOnceAndIsDeleted() {
     user.click("Access keys");
     user.click("Create access key");

@@ -107,3 +107,23 @@ export function useSubmit(submit) {
     h("p", { class: "notice critical", role: "alert" }, visible(state.error.message));
   return { onSubmit, isBusy: state.isBusy, alert };
 }
+
+/**
+ * A shell command to copy.
+ * @param {{text: string}} props
+ */
+export function Command({ text }) {
+  const area = useRef();
+  const [isCopied, setCopied] = useState(false);
+  function copy() {
+    // navigator.clipboard does not exist on pages without TLS.
+    area.current.select();
+    setCopied(document.execCommand("copy"));
+  }
+  return h(
+    "div",
+    { class: "field copy command" },
+    h("label", null, "Command", h("textarea", { ref: area, rows: 5, readOnly: true, value: text })),
+    h(Button, { label: isCopied ? "Copied" : "Copy", icon: "copy", onClick: copy }),
+  );
+}

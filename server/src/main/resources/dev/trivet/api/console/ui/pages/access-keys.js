@@ -22,8 +22,9 @@ import { replaceParams } from "../lib/router.js";
 const COLUMNS = [
   {
     title: "Access key",
-    cell: ({ accessKeyId, description, status: state }) => [
+    cell: ({ accessKeyId, description, isImported, status: state }) => [
       h("span", { class: "mono" }, accessKeyId),
+      isImported && h(Badge, null, "Imported"),
       state === "WRONG_SECRET" && h(Badge, { tone: "critical" }, "Does not work on this node"),
       h("div", { class: "muted" }, h(Name, { text: description })),
     ],
@@ -47,6 +48,23 @@ const COLUMNS = [
   ),
 ];
 
+const SETTINGS_FIELDS = [
+  { name: "description", label: "Description" },
+  {
+    name: "bucketPrefix",
+    label: "Bucket prefix",
+    hint: "Leave it empty for all of the user's buckets.",
+  },
+  { name: "readOnly", label: "Read only", type: "checkbox" },
+];
+
+const settingsOf = (values, user) => ({
+  user: values.user?.trim() ?? user,
+  description: values.description.trim(),
+  bucketPrefix: values.bucketPrefix.trim(),
+  readOnly: Boolean(values.readOnly),
+});
+
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function AccessKeysPage({ params: { filter }, overview }) {
   const keys = useLoad(async () => (await call("AccessKeys/List")).keys, []);
@@ -58,6 +76,8 @@ export function AccessKeysPage({ params: { filter }, overview }) {
         title: "Access keys",
         note: "Credentials for S3 clients. A key has at most the rights of its user.",
       },
+      overview.isAdmin &&
+        h(Button, { label: "Import access key", icon: "download", onClick: importKey }),
       h(Button, {
         label: "Create access key",
         icon: "plus",
@@ -89,28 +109,40 @@ function createKey({ user, isAdmin }) {
     title: "Create an access key",
     fields: [
       isAdmin && { name: "user", label: "User", value: user || "root", required: true },
-      { name: "description", label: "Description" },
-      {
-        name: "bucketPrefix",
-        label: "Bucket prefix",
-        hint: "Leave it empty for all of the user's buckets.",
-      },
-      { name: "readOnly", label: "Read only", type: "checkbox" },
+      ...SETTINGS_FIELDS,
     ],
     action: "Create",
     async submit(values) {
-      const key = await call("AccessKeys/Create", {
-        user: values.user?.trim() ?? user,
-        description: values.description.trim(),
-        bucketPrefix: values.bucketPrefix.trim(),
-        readOnly: Boolean(values.readOnly),
-      });
+      const key = await call("AccessKeys/Create", settingsOf(values, user));
       showResult(
         "Your access key is ready",
         h(CopyField, { label: "Access key ID", value: key.accessKeyId }),
         h(CopyField, { label: "Secret access key", value: key.secretAccessKey }),
         h("p", { class: "notice warning" }, "Copy the secret now. It is not shown again."),
       );
+    },
+  });
+}
+
+function importKey() {
+  showForm({
+    title: "Import an access key",
+    text: "Clients of another S3 server keep their key. It gets the rights of the user that you name.",
+    fields: [
+      { name: "id", label: "Access key ID", required: true },
+      { name: "secret", label: "Secret access key", type: "password", required: true },
+      { name: "user", label: "User", required: true },
+      ...SETTINGS_FIELDS,
+    ],
+    action: "Import",
+    async submit(values) {
+      const key = await call("AccessKeys/Import", {
+        accessKeyId: values.id.trim(),
+        secretAccessKey: values.secret.trim(),
+        settings: settingsOf(values),
+      });
+      const warning = " The node has no secret file, so its data directory reveals this key.";
+      return `Imported ${key.accessKeyId}.${key.status === "UNPROTECTED" ? warning : ""}`;
     },
   });
 }

@@ -1,9 +1,9 @@
 // The last backup, the history of backups, and the commands that restore them.
 import { h } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Badge, Button, Card, Facts, Muted, Name, Time } from "../components/basics.js";
 import { showResult } from "../components/dialog.js";
-import { Field } from "../components/field.js";
+import { Command, Field } from "../components/field.js";
 import { Empty } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
@@ -166,21 +166,4 @@ function Restore({ backup }) {
     h(Command, { key: chosen, text: restoreCommand(backup, section) }),
     h("p", { class: "muted" }, notes.filter(Boolean).join(" ")),
   ];
-}
-
-/** @param {{text: string}} props */
-function Command({ text }) {
-  const area = useRef();
-  const [isCopied, setCopied] = useState(false);
-  function copy() {
-    // navigator.clipboard does not exist on pages without TLS.
-    area.current.select();
-    setCopied(document.execCommand("copy"));
-  }
-  return h(
-    "div",
-    { class: "field copy command" },
-    h("label", null, "Command", h("textarea", { ref: area, rows: 5, readOnly: true, value: text })),
-    h(Button, { label: isCopied ? "Copied" : "Copy", icon: "copy", onClick: copy }),
-  );
 }

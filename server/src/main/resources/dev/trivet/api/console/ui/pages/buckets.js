@@ -18,6 +18,7 @@ import { call } from "../lib/api.js";
 import { count } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
+import { importBuckets } from "./bucket-import.js";
 import { BucketBadges, BucketUsage, storedBytes } from "./bucket-parts.js";
 
 const nameOf = ({ name }) => name;
@@ -77,6 +78,7 @@ export function BucketsPage({ params: { filter } }) {
     h(
       PageHeader,
       { title: "Buckets", note: "Objects, for S3 clients and the blob commands." },
+      h(Button, { label: "Import buckets", icon: "download", onClick: importBuckets }),
       h(Button, { label: "Create bucket", icon: "plus", kind: "primary", onClick: createBucket }),
     ),
     h(
