@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HedgedCall<A> {
   private final CompletableFuture<A> result = new CompletableFuture<>();
-  private final ClientContext clientContext;
+  private final Runnable forgetLeader;
   private final Function<Duration, CompletableFuture<A>> call;
 
   /** Guarded by this object, like the next field. */
@@ -24,7 +24,7 @@ final class HedgedCall<A> {
   private @Nullable TrivetException unknown;
 
   private HedgedCall(ClientContext clientContext, Function<Duration, CompletableFuture<A>> call) {
-    this.clientContext = clientContext;
+    this.forgetLeader = clientContext.hint().forgetLater();
     this.call = call;
   }
 
@@ -51,7 +51,7 @@ final class HedgedCall<A> {
 
   private void askElsewhere(Duration limit) {
     if (!result.isDone()) {
-      clientContext.hint().forget();
+      forgetLeader.run();
       ask(limit);
     }
   }

@@ -2,6 +2,8 @@ package dev.trivet.client.internal.routing;
 
 import io.grpc.CallOptions;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
@@ -17,8 +19,9 @@ public final class LeaderHint {
 
   private final LongSupplier nanoTime;
   private volatile String address = "";
-  private volatile String silent = "";
-  private volatile long silentSinceNanos;
+
+  /** When each address last failed to respond. */
+  private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
 
   public LeaderHint() {
     this(System::nanoTime);
@@ -32,9 +35,10 @@ public final class LeaderHint {
     return address;
   }
 
-  /** The leader that failed to respond within the last seconds, or empty. Calls avoid it. */
-  String silent() {
-    return nanoTime.getAsLong() - silentSinceNanos < AVOID_NANOS ? silent : "";
+  /** Whether a node failed to respond within the last seconds. Calls avoid it. */
+  boolean isSilent(String node) {
+    Long since = silentSinceNanos.get(node);
+    return since != null && nanoTime.getAsLong() - since < AVOID_NANOS;
   }
 
   /**
@@ -44,18 +48,28 @@ public final class LeaderHint {
     int equals = nameAndAddress.indexOf('=');
     String claimed = equals < 0 ? "" : nameAndAddress.substring(equals + 1);
     address = Endpoint.isValid(claimed) ? claimed : "";
-    if (claimed.equals(silent)) {
-      silent = "";
-    }
   }
 
   /** Records that the leader did not respond. */
   public void forget() {
-    String last = address;
-    if (!last.isEmpty()) {
-      silentSinceNanos = nanoTime.getAsLong();
-      silent = last;
+    markSilent(address);
+  }
+
+  /**
+   * Returns an action that records that the present leader did not respond. Unlike {@link #forget},
+   * it spares a leader that is learned in between.
+   */
+  public Runnable forgetLater() {
+    String called = address;
+    return () -> markSilent(called);
+  }
+
+  void markSilent(String node) {
+    long now = nanoTime.getAsLong();
+    silentSinceNanos.values().removeIf(since -> now - since >= AVOID_NANOS);
+    silentSinceNanos.put(node, now);
+    if (address.equals(node)) {
+      address = "";
     }
-    address = "";
   }
 }

@@ -2,8 +2,8 @@ package dev.trivet.client.internal.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.routing.LeaderHint;
-import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.routing.Reconnect;
+import dev.trivet.client.internal.routing.Route;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -14,6 +14,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -50,7 +51,8 @@ public final class CallRules implements ClientInterceptor {
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-    CallOptions ruled = options.withOption(LeaderHint.OPTION, hint);
+    Route route = Objects.requireNonNullElseGet(options.getOption(Route.OPTION), Route::new);
+    CallOptions ruled = options.withOption(LeaderHint.OPTION, hint).withOption(Route.OPTION, route);
     if (method.getType() == MethodDescriptor.MethodType.UNARY && options.getDeadline() == null) {
       ruled = ruled.withDeadlineAfter(deadline);
     }
@@ -61,17 +63,17 @@ public final class CallRules implements ClientInterceptor {
         if (!number.equals(NO_NUMBER)) {
           headers.put(REQUEST, number.toByteArray());
         }
-        super.start(new Listening<>(listener, !NearestNode.hasRouted(options)), headers);
+        super.start(new Listening<>(listener, route), headers);
       }
     };
   }
 
   private final class Listening<A> extends SimpleForwardingClientCallListener<A> {
-    private final boolean isToLeader;
+    private final Route route;
 
-    Listening(ClientCall.Listener<A> listener, boolean isToLeader) {
+    Listening(ClientCall.Listener<A> listener, Route route) {
       super(listener);
-      this.isToLeader = isToLeader;
+      this.route = route;
     }
 
     @Override
@@ -82,10 +84,9 @@ public final class CallRules implements ClientInterceptor {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (!learn(trailers) && isLost(status)) {
-        if (isToLeader) {
-          hint.forget();
-        }
+      boolean isAnswered = learn(trailers) || !isLost(status);
+      route.finish(isAnswered, hint);
+      if (!isAnswered) {
         reconnect.soon();
       }
       super.onClose(status, trailers);

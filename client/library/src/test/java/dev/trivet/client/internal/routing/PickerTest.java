@@ -56,8 +56,41 @@ final class PickerTest {
     assertThat(pick()).isSameAs(b);
   }
 
+  @Test
+  void aLateTimeoutCountsAgainstTheCalledNodeAndNotTheNewLeader() {
+    Route route = new Route();
+    hint.learn("b=b:1");
+    assertThat(pick(route)).isSameAs(b);
+    Runnable hedge = hint.forgetLater();
+    hint.learn("c=c:1");
+
+    route.finish(false, hint);
+    hedge.run();
+
+    assertThat(List.of(pick(), pick())).containsOnly(c);
+    hint.learn("");
+    assertThat(List.of(pick(), pick(), pick())).containsOnly(a, c);
+  }
+
+  @Test
+  void anUnansweredRenewalGoesElsewhereEvenIfItsNodeIsStillNamedAsLeader() {
+    Route renewals = new Route();
+    hint.learn("b=b:1");
+    assertThat(pick(renewals)).isSameAs(b);
+    renewals.finish(false, hint);
+    hint.learn("b=b:1");
+
+    assertThat(pick(renewals)).isNotSameAs(b);
+    renewals.finish(true, hint);
+    assertThat(pick(renewals)).isSameAs(b);
+  }
+
   private @Nullable Subchannel pick() {
-    return picker.pickSubchannel(new Read()).getSubchannel();
+    return pick(new Route());
+  }
+
+  private @Nullable Subchannel pick(Route route) {
+    return picker.pickSubchannel(new Read(route)).getSubchannel();
   }
 
   private static final class Connected extends Subchannel {
@@ -74,9 +107,17 @@ final class PickerTest {
   }
 
   private final class Read extends PickSubchannelArgs {
+    private final Route route;
+
+    Read(Route route) {
+      this.route = route;
+    }
+
     @Override
     public CallOptions getCallOptions() {
-      return CallOptions.DEFAULT.withOption(LeaderHint.OPTION, hint);
+      return CallOptions.DEFAULT
+          .withOption(LeaderHint.OPTION, hint)
+          .withOption(Route.OPTION, route);
     }
 
     @Override
