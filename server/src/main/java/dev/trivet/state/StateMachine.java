@@ -25,6 +25,7 @@ import dev.trivet.state.requests.DeduplicationTable;
 import dev.trivet.state.snapshots.RestoreCommands;
 import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
+import dev.trivet.state.volumes.fencing.FencingRules;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -157,6 +158,9 @@ public final class StateMachine {
               : apply(context, command);
       if (!outcome.hasRefusal() && AuthCommands.changesRules(command)) {
         access = AccessRules.of(batch);
+      }
+      if (!outcome.hasRefusal()) {
+        FencingRules.noteAccessChange(context, command);
       }
       if (command.hasSpaceAlarm()) {
         isFull = context.get(Counter.SPACE_ALARMS) > 0;

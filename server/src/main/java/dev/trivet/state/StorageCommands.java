@@ -19,6 +19,7 @@ import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeCommands;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.fencing.FencingRules;
 import java.util.function.Consumer;
 
 /**
@@ -73,11 +74,11 @@ final class StorageCommands {
         withSession(command.getOpenSession().getSessionId(), access::requireHolder);
       }
       case RENEW_SESSION ->
-          withSession(command.getRenewSession().getSessionId(), access::requireRead);
+          withSession(command.getRenewSession().getSessionId(), this::requireOriginalAccess);
       case DESCRIBE_SESSION ->
           withSession(command.getDescribeSession().getSessionId(), access::requireRead);
       case UPDATE_MOUNT ->
-          withSession(command.getUpdateMount().getSessionId(), access::requireRead);
+          withSession(command.getUpdateMount().getSessionId(), this::requireOriginalAccess);
       case CLOSE_SESSION ->
           withSession(command.getCloseSession().getSessionId(), access::requireHolder);
       case MUTATE_VOLUME ->
@@ -118,6 +119,15 @@ final class StorageCommands {
       case MUTATE_VOLUME -> Mutations.mutate(context, command.getMutateVolume());
       default -> throw notStorage(command);
     };
+  }
+
+  /** A user who has lost write access must not keep a writer's hold on the volume. */
+  private void requireOriginalAccess(SessionRecord session) {
+    if (!session.getIsReadOnly() && FencingRules.areEnabled(context)) {
+      access.requireWrite(session);
+    } else {
+      access.requireRead(session);
+    }
   }
 
   private void requireBucketWrite(String name) {

@@ -2,6 +2,12 @@ package dev.trivet.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.proto.etcd.AuthEnableRequest;
+import dev.trivet.proto.etcd.AuthRoleAddRequest;
+import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
+import dev.trivet.proto.log.AddUser;
+import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
@@ -11,7 +17,9 @@ import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RenewSession;
+import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.TakeLeadership;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -24,10 +32,13 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a session with a lease lapses, and what ends it then. */
 final class SessionLeaseTest {
@@ -44,6 +55,7 @@ final class SessionLeaseTest {
   private long term;
   private long millis = 1_000_000;
   private long sequence;
+  private String user = "root";
 
   SessionLeaseTest() {
     elect();
@@ -239,6 +251,142 @@ final class SessionLeaseTest {
     assertThat(resume(1, 2)).isEqualTo(FENCED);
   }
 
+  @ParameterizedTest
+  @CsvSource({"6, '', SESSION_EXPIRED", "7, VOLUME_IN_USE, ''"})
+  void fromLevelSevenAReaderDoesNotReplaceALapsedWriter(int level, String reader, String writer) {
+    addUsers(level);
+    open(1, false);
+    pass(LEASE);
+
+    assertThat(as("ann", () -> open(2, false))).isEqualTo(reader);
+    assertThat(renew(1)).isEqualTo(writer);
+  }
+
+  @Test
+  void aReaderReplacesOnlyItsOwnLapsedMount() {
+    addUsers(FeatureLevel.LARGE_DATA);
+    as("ann", () -> open(1, false));
+    pass(LEASE);
+
+    assertThat(as("bob", () -> open(2, false))).isEqualTo(IN_USE);
+    assertThat(as("ann", () -> open(3, false))).isEqualTo(OK);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReaderFencesNoSharedMountByJoiningOrLocking(boolean isAlone) {
+    addUsers(FeatureLevel.LARGE_DATA);
+    open(1, true);
+    lock(1, 7);
+    update(1, MountUpdate.newBuilder().setAlone(isAlone));
+    assertThat(as("ann", () -> open(2, true))).isEqualTo(OK);
+    pass(2 * LEASE, 2);
+
+    as("ann", () -> lock(2, 7));
+
+    assertThat(renew(1)).isEqualTo(OK);
+  }
+
+  @Test
+  void readersThatTakeEveryPlaceNeitherEndNorKeepOutAWriter() {
+    addUsers(FeatureLevel.LARGE_DATA);
+    open(1, true);
+    pass(LEASE);
+    LongStream.rangeClosed(2, MountTable.MAX_MOUNTS).forEach(id -> as("ann", () -> open(id, true)));
+
+    assertThat(as("ann", () -> open(1000, true))).isEqualTo(IN_USE);
+    assertThat(List.of(renew(1), open(1001, true), renew(1))).containsOnly(OK);
+  }
+
+  @Test
+  void aWriterWhoMayNowOnlyReadCannotKeepTheVolume() {
+    addUsers(FeatureLevel.LARGE_DATA);
+    grant(true);
+    as("ann", () -> open(1, false));
+    grant(false);
+
+    assertThat(as("ann", () -> renew(1))).isEqualTo("PERMISSION_DENIED");
+    pass(LEASE);
+    assertThat(open(2, false)).isEqualTo(OK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"6, 10000, SESSION_EXPIRED", "7, 120000, ''", "7, 126000, SESSION_EXPIRED"})
+  void sharedMountsHaveTwoMinutesToReturnAfterAPasswordChange(int level, long away, String result) {
+    addUsers(level);
+    openShared();
+    lock(1, 7);
+    changePassword();
+    write(2);
+    update(2, MountUpdate.newBuilder().setAcknowledged(1));
+
+    pass(away, 2);
+    lock(2, 7);
+
+    assertThat(renew(1)).isEqualTo(result);
+  }
+
+  @Test
+  void aLockedOutMountIsKeptForHoursButOnlyUntilItHasRenewed() {
+    addUsers(FeatureLevel.LARGE_DATA);
+    open(1, false);
+    changePassword();
+    for (String result : List.of(OK, FENCED)) {
+      for (int hour = 0; hour < 20; hour++) {
+        millis += 3_600_000;
+        pass(ROUND);
+      }
+      assertThat(renew(1)).isEqualTo(result);
+    }
+  }
+
+  /** Root owns the volume, and ann and bob may read it. */
+  private void addUsers(int level) {
+    apply(FeatureLevel.raiseTo(level).toBuilder());
+    apply(Command.newBuilder().setAddRole(AuthRoleAddRequest.newBuilder().setName("guests")));
+    grant(false);
+    for (String name : List.of("root", "ann", "bob")) {
+      apply(Command.newBuilder().setAddUser(AddUser.newBuilder().setName(name)));
+      apply(
+          Command.newBuilder()
+              .setGrantRole(
+                  AuthUserGrantRoleRequest.newBuilder()
+                      .setUser(name)
+                      .setRole(name.equals("root") ? name : "guests")));
+    }
+    apply(
+        Command.newBuilder()
+            .setUpdateVolume(UpdateVolume.newBuilder().setName("v").setOwner("root")));
+    assertThat(apply(Command.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance())))
+        .isEqualTo(OK);
+    pass(LEASE);
+  }
+
+  private void grant(boolean isWritable) {
+    Command.Builder command = Command.newBuilder();
+    command
+        .getGrantStorageBuilder()
+        .setRole("guests")
+        .getPermissionBuilder()
+        .setKind(StoragePermission.Kind.VOLUME)
+        .setName("v")
+        .setIsWritable(isWritable);
+    assertThat(apply(command)).isEqualTo(OK);
+  }
+
+  private void changePassword() {
+    apply(Command.newBuilder().setChangePassword(ChangePassword.newBuilder().setName("root")));
+  }
+
+  private String as(String name, Supplier<String> request) {
+    user = name;
+    try {
+      return request.get();
+    } finally {
+      user = "root";
+    }
+  }
+
   private void bypassFirstMount() {
     terms.setIsResumable(true);
     openShared();
@@ -321,7 +469,13 @@ final class SessionLeaseTest {
   private String apply(Command.Builder command) {
     LogPosition position = new LogPosition(term, store.applied().index() + 1);
     Outcome outcome =
-        machine.apply(position, millis, List.of(command.build())).outcomes().getFirst();
+        machine
+            .apply(
+                position,
+                millis,
+                List.of(command.setAskedBy(Asker.newBuilder().setUser(user)).build()))
+            .outcomes()
+            .getFirst();
     return outcome.getRefusal().getCode();
   }
 

@@ -45,6 +45,8 @@ public enum Counter {
   AUTH_TOKENS("auth-tokens", 0),
   /** The last assigned token id. */
   AUTH_TOKEN_ID("auth-token-id", 0),
+  /** The log time of the last command that may have locked a mount out. From level 7. */
+  ACCESS_CHANGED_MILLIS("access-changed", 0),
   /** How many clients' requests are remembered. */
   REQUEST_CLIENTS("request-clients", 0),
   /** The cluster's feature level. */

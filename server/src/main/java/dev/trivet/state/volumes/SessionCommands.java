@@ -13,6 +13,7 @@ import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
+import dev.trivet.state.volumes.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
@@ -79,13 +80,7 @@ public final class SessionCommands {
     }
     boolean isWriter = mayWrite.test(volume);
     boolean isShared = command.getCanShare() && volume.getShared();
-    Outcome inUse =
-        isShared
-            ? refuseSharing(context, volume, isWriter)
-            : refuseInUse(context, volume, isWriter);
-    if (inUse != null) {
-      return inUse;
-    }
+
     SessionRecord session =
         SessionRecord.newBuilder()
             .setSessionId(command.getSessionId())
@@ -97,6 +92,11 @@ public final class SessionCommands {
             .setIsReadOnly(!isWriter)
             .setIsShared(isShared)
             .build();
+    Outcome inUse =
+        isShared ? refuseSharing(context, volume, session) : refuseInUse(context, volume, session);
+    if (inUse != null) {
+      return inUse;
+    }
     if (isShared) {
       changeMounts(context, volume.getId(), mounts -> mounts.add(command.getSessionId()));
     } else {
@@ -193,10 +193,16 @@ public final class SessionCommands {
       // The lapse of another mount in the same command has ended or bypassed it.
       return;
     }
-    if (!session.hasLease() || SessionLeases.isLapsed(session)) {
+    boolean wasLapsed = SessionLeases.isLapsed(session);
+    if (!session.hasLease() || (wasLapsed && !session.getLease().getIsInGrace())) {
       end(context, session);
-    } else if (SessionLeases.isLapsed(SessionLeases.check(context, session))
-        && session.getIsShared()) {
+      return;
+    }
+    SessionRecord checked =
+        wasLapsed
+            ? SessionLeases.endGrace(context, session)
+            : SessionLeases.check(context, session);
+    if (SessionLeases.isLapsed(checked) && session.getIsShared()) {
       SharedCompetitors.afterLapse(context, session);
     }
   }
@@ -244,11 +250,17 @@ public final class SessionCommands {
    */
   static @Nullable Outcome refuseInUse(
       EntryContext context, VolumeRecord volume, boolean isWriter) {
+    return refuseInUse(
+        context, volume, SessionRecord.newBuilder().setIsReadOnly(!isWriter).build());
+  }
+
+  private static @Nullable Outcome refuseInUse(
+      EntryContext context, VolumeRecord volume, SessionRecord competitor) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     for (SessionRecord session : sessions) {
       if (!isOver(context, session)
-          && !SessionLeases.isLapsed(session)
-          && !(isWriter && session.getIsReadOnly())) {
+          && !isReplaceable(context, session, competitor)
+          && !outranks(competitor, session)) {
         return inUse(context, volume, session);
       }
     }
@@ -260,16 +272,23 @@ public final class SessionCommands {
    * needs their place.
    */
   private static @Nullable Outcome refuseSharing(
-      EntryContext context, VolumeRecord volume, boolean isWriter) {
+      EntryContext context, VolumeRecord volume, SessionRecord competitor) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     if (sessions.isEmpty() || !sessions.getFirst().getIsShared()) {
-      return refuseInUse(context, volume, isWriter);
+      return refuseInUse(context, volume, competitor);
     }
     boolean isFull = sessions.size() == MountTable.MAX_MOUNTS;
     List<SessionRecord> ending =
         sessions.stream()
-            .filter(each -> isOver(context, each) || (isFull && SessionLeases.isLapsed(each)))
+            .filter(
+                each ->
+                    isOver(context, each) || (isFull && isReplaceable(context, each, competitor)))
             .toList();
+    if (isFull && ending.isEmpty() && FencingRules.areEnabled(context)) {
+      // Readers must not keep a writer out by taking every place.
+      ending =
+          sessions.reversed().stream().filter(each -> outranks(competitor, each)).limit(1).toList();
+    }
     if (sessions.size() - ending.size() == MountTable.MAX_MOUNTS) {
       return EntryContext.refuse(
           ErrorCode.VOLUME_IN_USE,
@@ -278,7 +297,25 @@ public final class SessionCommands {
     return endAll(context, ending);
   }
 
+  private static boolean isReplaceable(
+      EntryContext context, SessionRecord session, SessionRecord competitor) {
+    return SessionLeases.isLapsed(session) && FencingRules.mayReplace(context, competitor, session);
+  }
+
+  private static boolean outranks(SessionRecord competitor, SessionRecord session) {
+    return !competitor.getIsReadOnly() && session.getIsReadOnly();
+  }
+
   private static Outcome inUse(EntryContext context, VolumeRecord volume, SessionRecord session) {
+    if (SessionLeases.isLapsed(session)) {
+      return EntryContext.refuse(
+          ErrorCode.VOLUME_IN_USE,
+          "volume "
+              + volume.getName()
+              + " is mounted by "
+              + session.getHolder()
+              + ", which does not respond; only a user with write access can replace it");
+    }
     long leftMillis = session.getExpiresMillis() - context.timeMillis();
     return EntryContext.refuse(
         ErrorCode.VOLUME_IN_USE,

@@ -6,6 +6,7 @@ import dev.trivet.proto.log.SessionLease;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.leases.DueTable;
+import dev.trivet.state.volumes.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,15 @@ import org.jspecify.annotations.Nullable;
 final class SessionLeases {
   /** How long a lapsed session waits for its mount. */
   private static final long LAPSED_MILLIS = 600_000;
+
+  /** The same for a mount that is locked out, which may have to wait for a person. */
+  private static final long LOCKED_OUT_MILLIS = 24 * 3_600_000L;
+
+  /**
+   * How long other mounts wait for one that is locked out. Kubernetes updates a secret's files
+   * within this time.
+   */
+  private static final long GRACE_MILLIS = 120_000;
 
   /** How long a bypassed session waits for a new process. It holds unlinked files meanwhile. */
   private static final long BYPASSED_MILLIS = 30_000;
@@ -90,6 +100,9 @@ final class SessionLeases {
   /** Counts a check that has found the lease not renewed. The last one lets it lapse. */
   static SessionRecord check(EntryContext context, SessionRecord session) {
     SessionLease.Builder lease = session.getLease().toBuilder();
+    if (lease.getMissedChecks() == 0 && FencingRules.isLockedOut(context, session)) {
+      lease.setIsLockedOut(true).setIsInGrace(true);
+    }
     lease.setMissedChecks(lease.getMissedChecks() + 1);
     if (lease.getMissedChecks() == CHECKS) {
       return awaitReturn(context, session, lease.setLapsedMillis(context.timeMillis()));
@@ -102,6 +115,11 @@ final class SessionLeases {
         context,
         session,
         session.toBuilder().setLease(lease).setExpiresMillis(session.getExpiresMillis() + delay));
+  }
+
+  /** Exposes a lapsed session to all competitors. */
+  static SessionRecord endGrace(EntryContext context, SessionRecord session) {
+    return awaitReturn(context, session, session.getLease().toBuilder().clearIsInGrace());
   }
 
   /** Fences the process of a lapsed session, and keeps the session for its successor. */
@@ -118,9 +136,18 @@ final class SessionLeases {
 
   private static SessionRecord awaitReturn(
       EntryContext context, SessionRecord session, SessionLease.Builder lease) {
-    lease.setDueMillis(
-        context.timeMillis() + (lease.getIsBypassed() ? BYPASSED_MILLIS : LAPSED_MILLIS));
+    lease.setDueMillis(context.timeMillis() + waitMillis(lease));
     return write(context, session, session.toBuilder().setLease(lease));
+  }
+
+  private static long waitMillis(SessionLease.Builder lease) {
+    if (lease.getIsBypassed()) {
+      return BYPASSED_MILLIS;
+    }
+    if (lease.getIsInGrace()) {
+      return GRACE_MILLIS;
+    }
+    return lease.getIsLockedOut() ? LOCKED_OUT_MILLIS : LAPSED_MILLIS;
   }
 
   private static SessionRecord write(

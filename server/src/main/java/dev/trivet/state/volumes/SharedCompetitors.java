@@ -5,6 +5,7 @@ import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.volumes.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;
@@ -23,6 +24,7 @@ final class SharedCompetitors {
     VolumeMounts mounts = ChangeFeeds.mounts(context.rows(), lapsed.getVolumeId());
     mounts.getMountsList().stream()
         .filter(mount -> sessionOf(context, mount).getLease().getMissedChecks() == 0)
+        .filter(mount -> FencingRules.mayReplace(context, sessionOf(context, mount), lapsed))
         .max(Comparator.comparingLong(Mount::getLastChange))
         .ifPresent(mount -> unblock(context, sessionOf(context, mount)));
   }
@@ -32,12 +34,19 @@ final class SharedCompetitors {
     MountTable mounts = new MountTable(context, waiting.getVolumeId());
     long lastChange = mounts.mount(waiting.getSessionId()).getLastChange();
     for (Mount lapsed : mounts.lapsedBeside(waiting.getSessionId())) {
+      SessionRecord session = sessionOf(context, lapsed);
+      boolean isAlone = mounts.isAlone(lapsed.getSessionId());
+      if (!(isAlone
+          ? FencingRules.mayReplace(context, waiting, session)
+          : FencingRules.mayFence(context, waiting, session))) {
+        continue;
+      }
       boolean fillsBacklog =
           mounts.isBacklogFull() && lapsed.getAcknowledged() == mounts.row().getTrimmed();
-      if (fillsBacklog || mounts.isAlone(lapsed.getSessionId())) {
+      if (fillsBacklog || isAlone) {
         SessionCommands.expire(context, lapsed.getSessionId());
       } else if (!lapsed.getIsBypassed() && lapsed.getAcknowledged() < lastChange) {
-        stopWaitingFor(context, sessionOf(context, lapsed));
+        stopWaitingFor(context, session);
       }
     }
   }
@@ -55,7 +64,8 @@ final class SharedCompetitors {
   static void beforeLocking(EntryContext context, SessionRecord waiting, LockUpdate update) {
     long volume = waiting.getVolumeId();
     for (Mount lapsed : new MountTable(context, volume).lapsedBeside(waiting.getSessionId())) {
-      if (LockTable.conflicts(context, volume, lapsed.getSessionId(), update)) {
+      if (LockTable.conflicts(context, volume, lapsed.getSessionId(), update)
+          && FencingRules.mayFence(context, waiting, sessionOf(context, lapsed))) {
         SessionCommands.expire(context, lapsed.getSessionId());
       }
     }
