@@ -58,7 +58,9 @@ public final class Main {
     List<Object> more = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
     more.addAll(LauncherCommands.all());
     more.add(new SwarmCommand());
-    return Cli.addBelow(Cli.commandLineFor(more, arguments), "cluster", new RecoverCommand());
+    CommandLine commands =
+        Cli.addBelow(Cli.commandLineFor(more, arguments), "cluster", new RecoverCommand());
+    return Cli.addBelow(commands, "auth", new ResetRootPasswordCommand());
   }
 
   /** By default Netty tracks one buffer in a hundred with stack traces, as a debugging aid. */

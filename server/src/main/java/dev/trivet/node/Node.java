@@ -241,6 +241,7 @@ public final class Node implements AutoCloseable {
         closer.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));
     duties.start();
     journals.start();
+    closer.add(RootPasswordReset.task(folder, replica, store)).start();
     CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::isHere);
     closer.add(new Admissions(replica, replica, copies, store)).start();
     closer

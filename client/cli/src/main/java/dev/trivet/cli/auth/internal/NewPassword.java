@@ -1,4 +1,4 @@
-package dev.trivet.cli.auth;
+package dev.trivet.cli.auth.internal;
 
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
@@ -11,19 +11,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the password that a command assigns to a user. */
-final class NewPassword {
+public final class NewPassword {
   private static final int MAX_BYTES = 4096;
 
   private NewPassword() {}
 
   /** The name in {@code USER[:PASSWORD]}. */
-  static String userIn(String given) {
+  public static String userIn(String given) {
     int colon = given.indexOf(':');
     return colon < 0 ? given : given.substring(0, colon);
   }
 
   /** From {@code USER:PASSWORD}, else the file, else the terminal, else standard input. */
-  static String read(String given, @Nullable Path file) {
+  public static String read(String given, @Nullable Path file) {
     int colon = given.indexOf(':');
     if (colon >= 0 && file != null) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
