@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.plugin.http.UnixHttpClient;
 import dev.trivet.proto.log.Durability;
@@ -116,6 +118,36 @@ final class DriverRestartIT {
       assertThat(call("Unmount", volume)).contains(SUCCESS);
       await().atMost(LIMIT).until(() -> isFree(volume));
     }
+  }
+
+  @Test
+  void aDriverThatIsLockedOutCommitsWithTheCredentialsOfItsSuccessor() throws Exception {
+    String volume = newVolume();
+    Container container = run("planned", volume);
+    try (TrivetClient root =
+        TestClients.builder(node.endpoints()).user("root", "secret").connect()) {
+      root.access().addUser("root", "secret");
+      root.access().grantRole("root", "root");
+      root.access().addUser("driver", "unused");
+      try {
+        // The first driver has no user, and the second an outdated password.
+        for (String password : List.of("first", "second")) {
+          container.expect("replace");
+          root.access().enable();
+          root.access().changePassword("driver", password);
+          Process previous = driver;
+          driver = startServing("--take-over", "--user=driver:" + password);
+          assertThat(previous.waitFor()).isZero();
+          awaitState(volume, "mounted");
+          container.proceed();
+        }
+        container.finish();
+      } finally {
+        root.access().disable();
+      }
+    }
+    assertThat(call("Unmount", volume)).contains(SUCCESS);
+    await().atMost(LIMIT).until(() -> isFree(volume));
   }
 
   @Test

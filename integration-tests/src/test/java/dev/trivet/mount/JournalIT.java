@@ -267,7 +267,7 @@ final class JournalIT extends InProcessMounts {
   @Test
   void anyOtherRejectionOfAnAcceptedChangeFencesTheMount() {
     put("file", bytes(10));
-    reject("Mutate", ErrorCode.PERMISSION_DENIED);
+    reject("Mutate", ErrorCode.INVALID_ARGUMENT);
 
     assertFails(ErrorCode.SESSION_EXPIRED, () -> mount.state.changes().drain());
 

@@ -14,14 +14,17 @@ import dev.trivet.client.internal.rpc.CallRules;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.internal.rpc.DeduplicationSupport;
 import dev.trivet.client.internal.rpc.Login;
+import dev.trivet.client.internal.rpc.Logins;
 import dev.trivet.client.internal.rpc.RequestNumbers;
 import dev.trivet.client.internal.rpc.TokenRules;
 import dev.trivet.client.internal.rpc.Tokens;
+import dev.trivet.client.internal.tls.CertificateFiles;
+import dev.trivet.client.internal.tls.ClientCertificates;
+import dev.trivet.client.internal.tls.ReloadingContext;
 import dev.trivet.client.scrub.Scrubs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.locks.Election;
 import dev.trivet.locks.Lock;
-import dev.trivet.pem.PemFiles;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.WatchCreateRequest;
@@ -31,20 +34,14 @@ import io.grpc.ClientInterceptors;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
-import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
-import java.security.PrivateKey;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,7 +76,7 @@ public final class TrivetClient implements AutoCloseable {
       ManagedChannel connection,
       List<String> endpoints,
       Duration deadline,
-      Login login,
+      Logins logins,
       @Nullable SslContext tls) {
     this.connection = connection;
     this.timer =
@@ -102,7 +99,8 @@ public final class TrivetClient implements AutoCloseable {
             Tokens.none());
     Attempts attempts = new Attempts(open, deadline);
     Tokens tokens =
-        new Tokens(login, request -> attempts.startRead(AuthGrpc.getAuthenticateMethod(), request));
+        new Tokens(
+            logins, request -> attempts.startRead(AuthGrpc.getAuthenticateMethod(), request));
     NearestNode nearest = new NearestNode(connection, endpoints, hint);
     this.frames = new FrameClient(nearest, tls, tokens);
     // The rules come first, so that a call's deadline includes fetching its token.
@@ -149,7 +147,10 @@ public final class TrivetClient implements AutoCloseable {
     private final List<String> endpoints;
     private Duration deadline = DEADLINE;
     private Login login = Login.NOBODY;
-    private @Nullable SslContextBuilder encryption;
+    private @Nullable Path passwordFile;
+    private ClientCertificates certificates = ClientCertificates.NONE;
+    private CertificateFiles certificateFiles = CertificateFiles.NONE;
+    private boolean reloadsCertificates;
 
     private Builder(List<String> endpoints) {
       this.endpoints = List.copyOf(endpoints);
@@ -177,6 +178,20 @@ public final class TrivetClient implements AutoCloseable {
      */
     public Builder user(String name, String password) {
       login = Login.of(name, password);
+      passwordFile = null;
+      return this;
+    }
+
+    /**
+     * Like {@link #user}, with the password in a file. It is read immediately, and again for each
+     * token, so the password can change while the client runs. A trailing newline is ignored.
+     *
+     * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the name is empty or the file
+     *     cannot be read
+     */
+    public Builder userWithPasswordFile(String name, Path file) {
+      login = Login.of(name, Logins.readPassword(file));
+      passwordFile = file;
       return this;
     }
 
@@ -187,7 +202,9 @@ public final class TrivetClient implements AutoCloseable {
      * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the file is missing or invalid
      */
     public Builder trust(Path authorities) {
-      encryption().trustManager(PemFiles.certificates(authorities).toArray(X509Certificate[]::new));
+      certificates = certificates.withAuthorities(authorities);
+      certificateFiles =
+          new CertificateFiles(authorities, certificateFiles.certificate(), certificateFiles.key());
       return this;
     }
 
@@ -200,20 +217,18 @@ public final class TrivetClient implements AutoCloseable {
      * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if a file is missing or invalid
      */
     public Builder certificate(Path certificate, Path key) {
-      List<X509Certificate> chain = PemFiles.certificates(certificate);
-      PrivateKey own = PemFiles.key(key);
-      PemFiles.requirePair(certificate, chain.getFirst(), key, own);
-      encryption().keyManager(own, chain);
+      certificates = certificates.withIdentity(certificate, key);
+      certificateFiles = new CertificateFiles(certificateFiles.authorities(), certificate, key);
       return this;
     }
 
-    private SslContextBuilder encryption() {
-      SslContextBuilder chosen = encryption;
-      if (chosen == null) {
-        chosen = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-        encryption = chosen;
-      }
-      return chosen;
+    /**
+     * Reads the files of {@link #trust} and {@link #certificate} again for new connections. While
+     * they are missing or invalid, their previous content stays in use.
+     */
+    public Builder reloadCertificates() {
+      reloadsCertificates = true;
+      return this;
     }
 
     private static void encrypt(NettyChannelBuilder channel, @Nullable SslContext tls) {
@@ -230,18 +245,18 @@ public final class TrivetClient implements AutoCloseable {
      * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the certificates are unusable
      */
     public @Nullable SslContext tls() {
+      return usesTls() ? certificates.newContext() : null;
+    }
+
+    private boolean usesTls() {
+      boolean hasCertificates = !certificates.equals(ClientCertificates.NONE);
       Endpoints parsed = Endpoints.parse(endpoints);
-      if (parsed.isHttp() && encryption != null) {
+      if (parsed.isHttp() && hasCertificates) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "an http:// endpoint means no TLS, but certificates are given: write https:// or"
                 + " HOST:PORT, or leave the certificates out");
       }
-      try {
-        return encryption == null && !parsed.isHttps() ? null : encryption().build();
-      } catch (SSLException e) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "the certificates are not usable for TLS: " + e.getMessage(), e);
-      }
+      return hasCertificates || parsed.isHttps();
     }
 
     public TrivetClient connect() {
@@ -259,13 +274,16 @@ public final class TrivetClient implements AutoCloseable {
               .keepAliveTimeout(KEEPALIVE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
               .keepAliveWithoutCalls(true)
               .maxInboundMessageSize(LARGEST_REPLY_BYTES);
-      SslContext tls = tls();
+      SslContext tls =
+          reloadsCertificates && usesTls()
+              ? new ReloadingContext(certificates, certificateFiles)
+              : tls();
       encrypt(channel, tls);
       return new TrivetClient(
           withDiscovery(TcpKeepalive.noticed(channel), parsed, tls),
           parsed.stream().map(Endpoint::toString).toList(),
           deadline,
-          login,
+          new Logins(login, passwordFile),
           tls);
     }
   }

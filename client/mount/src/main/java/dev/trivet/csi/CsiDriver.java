@@ -82,7 +82,7 @@ public final class CsiDriver implements AutoCloseable {
       if (!takesOver && UnixHttpClient.isServed(settings.controlSocket())) {
         return null;
       }
-      ControlSocket.takeOver(settings.controlSocket(), client.volumes());
+      ControlSocket.takeOver(settings.controlSocket(), client);
       DriverPaths paths = CsiSettings.corePaths(settings.stateDirectory(), root);
       DriverCore core = DriverCore.start(paths, client, settings.nodeId() + ", CSI driver", wait);
       CsiDriver driver =
@@ -106,7 +106,7 @@ public final class CsiDriver implements AutoCloseable {
     sockets.serve(
         settings.registrationSocket(),
         List.of(new RegistrationService(name, settings.csiSocket()).bind()));
-    control = ControlSocket.serve(settings.controlSocket(), this::handOver);
+    control = ControlSocket.serve(settings.controlSocket(), client, this::handOver);
   }
 
   /** Runs the controller until this driver is replaced or closed. Called at most once. */

@@ -231,6 +231,11 @@ public final class ResumableMount {
     return mount.isCertain();
   }
 
+  /** Whether the cluster responds, but rejects the credentials. */
+  public boolean isLockedOut() {
+    return mount.isLockedOut();
+  }
+
   /** As {@link FuseConnection#device}. */
   public @Nullable String device() {
     return mount.connection().device();

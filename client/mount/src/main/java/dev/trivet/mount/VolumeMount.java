@@ -276,6 +276,11 @@ public final class VolumeMount implements AutoCloseable {
     return session.isCertain();
   }
 
+  /** Whether requests wait because the cluster rejects the credentials. */
+  boolean isLockedOut() {
+    return session.isLockedOut();
+  }
+
   /** Whether no other mount shares the volume now. */
   boolean isAlone() {
     return !(files instanceof SharedMount shared) || shared.isAlone();

@@ -113,6 +113,7 @@ final class VolumeSession extends ClientSession {
 
   /** As {@link DataPath#upload}, with retries. */
   WriteExtentResponse upload(List<ByteBuffer> content) {
+    calls().requireWritable();
     return calls().retry("WriteExtent", _ -> data.upload(content));
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.plugin;
 
+import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Volumes;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.keeper.DriverPaths;
@@ -16,7 +17,12 @@ public final class ControlSocket implements AutoCloseable {
 
   /** Returns once the driver that serves the socket, if any, has handed over its mounts. */
   public static void takeOver(Path path, Volumes volumes) {
-    Predecessor.displace(path, true, volumes);
+    Predecessor.displace(path, true, volumes::list);
+  }
+
+  /** As the other, and lends that driver the client's credentials to commit its changes with. */
+  public static void takeOver(Path path, TrivetClient client) {
+    Predecessor.displace(path, true, client);
   }
 
   /**
@@ -25,18 +31,24 @@ public final class ControlSocket implements AutoCloseable {
    * @param handOver leaves the mounts to the caller and calls {@link #stopListening}, or throws
    */
   public static ControlSocket serve(Path path, Runnable handOver) throws IOException {
+    return new ControlSocket(PluginSocket.serve(path, handler(handOver)));
+  }
+
+  /** As the other, and lets the client use the credentials of a driver that waits to take over. */
+  public static ControlSocket serve(Path path, TrivetClient client, Runnable handOver)
+      throws IOException {
     return new ControlSocket(
-        PluginSocket.serve(
-            path,
-            (call, request) -> {
-              try {
-                return call.equals(DriverPaths.YIELD_CALL)
-                    ? VolumeDriver.yieldTo(request, handOver)
-                    : null;
-              } catch (TrivetException e) {
-                return VolumeDriver.error(String.valueOf(e.getMessage()));
-              }
-            }));
+        PluginSocket.serve(path, CredentialOffer.accepting(client, handler(handOver))));
+  }
+
+  private static DriverConnection.Handler handler(Runnable handOver) {
+    return (call, request) -> {
+      try {
+        return call.equals(DriverPaths.YIELD_CALL) ? VolumeDriver.yieldTo(request, handOver) : null;
+      } catch (TrivetException e) {
+        return VolumeDriver.error(String.valueOf(e.getMessage()));
+      }
+    };
   }
 
   /** Frees the path for the next driver. */

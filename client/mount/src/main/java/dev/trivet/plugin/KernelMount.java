@@ -95,6 +95,11 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
+  public boolean isLockedOut() {
+    return mount.isLockedOut();
+  }
+
+  @Override
   public boolean mayBeInContainer() {
     return names.device() == null || MountCopies.mayExist(names.device(), place.mountpoint());
   }

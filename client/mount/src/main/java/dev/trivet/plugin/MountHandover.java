@@ -62,7 +62,9 @@ final class MountHandover {
   }
 
   private static boolean wouldBeLost(Attempt attempt) {
-    return !attempt.isPaused() && attempt.mount().isAlive() && attempt.mount().isConnected();
+    return !attempt.isPaused()
+        && attempt.mount().isAlive()
+        && (attempt.mount().isLockedOut() || attempt.mount().isConnected());
   }
 
   private static List<Attempt> pause(List<OpenMount> open) {

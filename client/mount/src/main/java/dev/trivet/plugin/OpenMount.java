@@ -54,4 +54,9 @@ interface OpenMount extends AutoCloseable {
   /** Writes back, unmounts and releases the volume; the directory is free afterwards. */
   @Override
   void close();
+
+  /** Whether the mount waits for valid credentials. */
+  default boolean isLockedOut() {
+    return false;
+  }
 }

@@ -33,7 +33,10 @@ import org.slf4j.LoggerFactory;
  */
 final class PluginSocket implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PluginSocket.class);
-  private static final int MOST_REQUEST_BYTES = 64 << 10;
+
+  /** Fits a system's whole bundle of CAs in a {@link CredentialOffer}. */
+  private static final int MOST_REQUEST_BYTES = 512 << 10;
+
   private static final long IDLE_MINUTES = 10;
   private static final long CLOSE_SECONDS = 3;
 

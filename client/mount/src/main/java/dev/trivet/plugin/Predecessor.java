@@ -3,7 +3,7 @@ package dev.trivet.plugin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.client.Volumes;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.http.UnixHttpClient;
@@ -35,7 +35,26 @@ final class Predecessor {
    *     the cluster, so wrong settings never end a working mount
    * @throws TrivetException INVALID_ARGUMENT if a driver serves it that is not to be replaced
    */
-  static void displace(Path socket, boolean takesOver, Volumes volumes) {
+  static void displace(Path socket, boolean takesOver, TrivetClient client) {
+    displace(
+        socket,
+        takesOver,
+        () -> {
+          // With this password, the running driver does not even pause when it becomes the valid
+          // one.
+          var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, false));
+          var _ = client.volumes().list();
+          var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, true));
+        });
+  }
+
+  /**
+   * As the other.
+   *
+   * @param prepare precedes each request to hand over, and throws unless this driver can use the
+   *     cluster
+   */
+  static void displace(Path socket, boolean takesOver, Runnable prepare) {
     if (!UnixHttpClient.isServed(socket) || ask(socket, false).equals(ACCEPTED)) {
       return;
     }
@@ -45,7 +64,7 @@ final class Predecessor {
     while (UnixHttpClient.isServed(socket)) {
       String obstacle;
       try {
-        var _ = volumes.list();
+        prepare.run();
         obstacle = ask(socket, true);
       } catch (TrivetException e) {
         obstacle = e.getMessage();
@@ -67,10 +86,13 @@ final class Predecessor {
   }
 
   private static String ask(Path socket, boolean takesOver) {
-    byte[] body = ("{\"" + TAKE_OVER + "\":" + takesOver + "}").getBytes(UTF_8);
+    return post(socket, DriverPaths.YIELD_CALL, "{\"" + TAKE_OVER + "\":" + takesOver + "}");
+  }
+
+  private static String post(Path socket, String call, String body) {
     try {
       return new UnixHttpClient(socket, TIMEOUT)
-          .send("POST", DriverPaths.YIELD_CALL, "application/json", body)
+          .send("POST", call, "application/json", body.getBytes(UTF_8))
           .body();
     } catch (IOException e) {
       return e.toString();

@@ -40,7 +40,8 @@ public final class VolumePlugin implements AutoCloseable {
     this.catalog = VolumeCatalog.start(client.volumes(), paths.mounts());
     try {
       VolumeDriver driver = new VolumeDriver(catalog, mounts, wait, this::handOver);
-      this.socket = PluginSocket.serve(paths.socket(), driver::answer);
+      this.socket =
+          PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
     } catch (IOException | RuntimeException e) {
       catalog.close();
       throw e;
@@ -73,7 +74,7 @@ public final class VolumePlugin implements AutoCloseable {
       DriverPaths given, TrivetClient client, boolean takesOver, Duration wait) throws IOException {
     DriverCore core = null;
     try {
-      Predecessor.displace(given.socket(), takesOver, client.volumes());
+      Predecessor.displace(given.socket(), takesOver, client);
       // The mount table has paths without symbolic links.
       DriverPaths paths =
           new DriverPaths(given.socket(), Files.createDirectories(given.mounts()).toRealPath());

@@ -1,9 +1,8 @@
 package dev.trivet.cli.options;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.rpc.Logins;
 import dev.trivet.errors.ErrorCode;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,12 @@ public final class LoginOptions {
    *     file of that name
    */
   void apply(TrivetClient.Builder client) {
-    whenGiven(client::user);
+    Path file = chosenFile();
+    if (user != null && !user.contains(":") && file != null) {
+      client.userWithPasswordFile(user, file);
+    } else {
+      whenGiven(client::user);
+    }
   }
 
   /** Passes on the user's name and password, if there is a user. Throws as {@code apply} does. */
@@ -56,25 +60,25 @@ public final class LoginOptions {
     }
   }
 
+  /** A flag takes precedence over the environment, for either of the two options. */
+  private @Nullable Path chosenFile() {
+    return password == null || (isFlag("--password-file") && !isFlag("--password"))
+        ? passwordFile
+        : null;
+  }
+
   private String password(String name) {
-    Path file = passwordFile;
-    String known = password;
-    // A flag takes precedence over the environment, for either of the two options.
-    if (known != null && (file == null || isFlag("--password") || !isFlag("--password-file"))) {
-      return known;
+    Path file = chosenFile();
+    if (file != null) {
+      return Logins.readPassword(file);
     }
-    if (file == null) {
+    if (password == null) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           ("no password for user '%s'; set TRIVET_PASSWORD or --password-file, or write"
                   + " --user NAME:PASSWORD")
               .formatted(name));
     }
-    try {
-      return InputText.read(file).replaceFirst("\\R\\z", "");
-    } catch (IOException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "the password file " + file + " cannot be read: " + e, e);
-    }
+    return password;
   }
 
   private boolean isFlag(String name) {

@@ -31,6 +31,7 @@ final class TlsOptions {
    *     is missing, or a file is invalid
    */
   void apply(TrivetClient.Builder client) {
+    client.reloadCertificates();
     Path shown = certificate;
     Path own = key;
     if (shown != null && own != null) {

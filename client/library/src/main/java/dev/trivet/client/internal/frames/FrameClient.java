@@ -3,6 +3,7 @@ package dev.trivet.client.internal.frames;
 import dev.trivet.client.internal.routing.Endpoint;
 import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.Blocking;
+import dev.trivet.client.internal.rpc.Logins;
 import dev.trivet.client.internal.rpc.Tokens;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -50,6 +51,16 @@ public final class FrameClient implements AutoCloseable {
     this.tls = tls;
     this.tokens = tokens;
     this.nearest = new NearestCalls(this, routing);
+  }
+
+  /** The client's logins, which its gRPC calls use too. */
+  public Logins logins() {
+    return tokens.logins();
+  }
+
+  /** The client's TLS context, which its gRPC connections use too; null without TLS. */
+  public @Nullable SslContext tls() {
+    return tls;
   }
 
   /** For requests that any node can serve. */
@@ -192,7 +203,7 @@ public final class FrameClient implements AutoCloseable {
 
   /** Returns whether the error rejects the token. The next connection then gets a new one. */
   boolean dropIfRejected(String token, TrivetException error) {
-    boolean isRejected = tokens.areRefusedBy(error.code());
+    boolean isRejected = tokens.isRejected(token, error.code());
     if (isRejected) {
       tokens.dropText(token);
     }

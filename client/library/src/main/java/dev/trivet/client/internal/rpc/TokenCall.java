@@ -243,8 +243,8 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
 
     private boolean isRefusal(Status status, Metadata trailers) {
       return !status.isOk()
-          && tokens.areRefusedBy(
-              StatusMapper.of(status.asRuntimeException(trailers), false).code());
+          && tokens.isRejected(
+              token.text(), StatusMapper.of(status.asRuntimeException(trailers), false).code());
     }
 
     private boolean isRepeated() {

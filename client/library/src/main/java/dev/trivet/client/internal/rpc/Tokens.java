@@ -5,6 +5,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.AuthenticateRequest;
 import dev.trivet.proto.etcd.AuthenticateResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
@@ -35,7 +36,7 @@ public final class Tokens {
     }
   }
 
-  private final Login login;
+  private final Logins logins;
   private final Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> authenticate;
 
   /** The latest token request; null if there was none or its token was rejected. */
@@ -50,7 +51,14 @@ public final class Tokens {
   public Tokens(
       Login login,
       Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> authenticate) {
-    this.login = login;
+    this(new Logins(login, null), authenticate);
+  }
+
+  /** As the other constructor, for a password that may change. */
+  public Tokens(
+      Logins logins,
+      Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> authenticate) {
+    this.logins = logins;
     this.authenticate = authenticate;
   }
 
@@ -61,9 +69,13 @@ public final class Tokens {
         ignored -> CompletableFuture.failedFuture(ErrorCode.AUTH_NOT_ENABLED.exception()));
   }
 
+  public Logins logins() {
+    return logins;
+  }
+
   /** Whether calls need tokens. */
   boolean areWanted() {
-    return login.isSomebody();
+    return logins.hasUser();
   }
 
   /** The current token. Fails with {@link TrivetException}, AUTH_FAILED for a wrong password. */
@@ -116,6 +128,15 @@ public final class Tokens {
     };
   }
 
+  /**
+   * As {@link #areRefusedBy}, for a call that carried this token. Without one, a node that has
+   * since enabled authentication takes the client certificate's name for the user.
+   */
+  public boolean isRejected(String token, ErrorCode code) {
+    return areRefusedBy(code)
+        || (code == ErrorCode.PERMISSION_DENIED && token.isEmpty() && areWanted());
+  }
+
   private boolean isWorthAsking() {
     return System.nanoTime() - refusedNanos > REFUSED.toNanos();
   }
@@ -126,8 +147,7 @@ public final class Tokens {
   private CompletableFuture<Token> ask() {
     // Other kinds of failure are transient, and may be retried at once.
     refusedNanos = System.nanoTime() - 2 * REFUSED.toNanos();
-    return authenticateAs(login)
-        .exceptionallyCompose(this::retryTrimmed)
+    return authenticateAsAny(logins.candidates())
         .thenApply(AuthenticateResponse::getToken)
         .thenApply(Token::new)
         .exceptionally(this::withoutToken);
@@ -138,12 +158,18 @@ public final class Tokens {
         AuthenticateRequest.newBuilder().setName(as.user()).setPassword(as.password()).build());
   }
 
-  /** The password as given goes first, because spaces at its ends may belong to it. */
-  private CompletableFuture<AuthenticateResponse> retryTrimmed(Throwable failure) {
-    Login trimmed = login.trimmed();
-    return Blocking.errorOf(failure).code() == ErrorCode.AUTH_FAILED && !trimmed.equals(login)
-        ? authenticateAs(trimmed)
-        : CompletableFuture.failedFuture(failure);
+  private CompletableFuture<AuthenticateResponse> authenticateAsAny(List<Login> candidates) {
+    return authenticateAs(candidates.getFirst())
+        .thenApply(
+            response -> {
+              logins.accept(candidates.getFirst());
+              return response;
+            })
+        .exceptionallyCompose(
+            failure ->
+                Blocking.errorOf(failure).code() == ErrorCode.AUTH_FAILED && candidates.size() > 1
+                    ? authenticateAsAny(candidates.subList(1, candidates.size()))
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private Token withoutToken(Throwable failure) {

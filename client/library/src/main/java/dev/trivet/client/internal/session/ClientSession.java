@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.session;
 
+import dev.trivet.client.internal.routing.Route;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.SessionResponse;
@@ -19,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  * the cluster reports that it is gone, it is permanently fenced. Thread-safe.
  */
 public class ClientSession implements AutoCloseable {
+  /** A lockout can last for hours, and its renewals fail several times a second. */
+  private static final long LOCKOUT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final Channel channel;
+  private final SessionRetries retries;
+  private final Route renewals = new Route();
   private final SessionResponse opened;
   private final SessionRecord record;
   private final SessionClock clock;
@@ -35,6 +41,9 @@ public class ClientSession implements AutoCloseable {
   /** Since when renewals have been rejected without a break; null if the last one was not. */
   private volatile @Nullable Long rejectedNanos;
 
+  /** When a lockout was last reported; null if a renewal has succeeded since. */
+  private volatile @Nullable Long lockoutNanos;
+
   /**
    * Creates a session, which must be started before any other use.
    *
@@ -44,12 +53,14 @@ public class ClientSession implements AutoCloseable {
   public ClientSession(
       Channel channel, SessionGrant grant, SessionTransport transport, SessionRetries retries) {
     this.channel = channel;
+    this.retries = retries;
     this.lastGrant = grant;
     this.opened = grant.response();
     this.record = grant.session();
     this.clock = retries.clock;
     this.listener = retries.listener;
-    this.calls = new SessionCalls(record.getSessionId(), transport, retries);
+    this.calls =
+        new SessionCalls(record.getSessionId(), record.getIsReadOnly(), transport, retries);
     this.featureLevel = opened.getFeatureLevel();
     this.renewedNanos = clock.now();
   }
@@ -66,6 +77,11 @@ public class ClientSession implements AutoCloseable {
 
   public boolean isOver() {
     return clock.isOver();
+  }
+
+  /** Whether the cluster has rejected this client's credentials since the last renewal. */
+  public boolean isLockedOut() {
+    return lockoutNanos != null;
   }
 
   public boolean isCertain() {
@@ -224,25 +240,42 @@ public class ClientSession implements AutoCloseable {
   private boolean renew(@Nullable LeaseTerms terms, Duration limit) {
     try {
       SessionGrant grant =
-          SessionGrant.renew(channel, record.getSessionId(), terms, limit, clock::now);
+          SessionGrant.renew(
+              channel,
+              record.getSessionId(),
+              terms,
+              SessionGrant.options(renewals, limit),
+              clock::now);
       lastGrant = grant;
       featureLevel = grant.response().getFeatureLevel();
       listener.renewed(grant.response());
       renewedNanos = grant.sentNanos();
       rejectedNanos = null;
       clock.renewed(grant.sentNanos(), grant.length());
+      lockoutNanos = null;
       return true;
     } catch (TrivetException e) {
-      if (SessionRetries.isOutage(e.code())) {
+      if (SessionRetries.isOutage(e.code()) || retries.waitsOut(e.code())) {
         rejectedNanos = null;
       } else if (rejectedNanos == null) {
         rejectedNanos = clock.now();
       }
       switch (e.code()) {
         case SESSION_EXPIRED, VOLUME_NOT_FOUND -> clock.end();
-        default -> listener.renewalFailed(e);
+        default -> report(e);
       }
       return false;
     }
+  }
+
+  private void report(TrivetException failure) {
+    if (SessionRetries.isLockout(failure.code())) {
+      Long reported = lockoutNanos;
+      if (reported != null && clock.now() - reported < LOCKOUT_REPORT_NANOS) {
+        return;
+      }
+      lockoutNanos = clock.now();
+    }
+    listener.renewalFailed(failure);
   }
 }

@@ -31,12 +31,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionCalls {
   private final long sessionId;
+  private final boolean isReadOnly;
   private final SessionTransport transport;
   private final SessionRetries retries;
   private final AtomicLong mutations = new AtomicLong();
 
   public SessionCalls(long sessionId, SessionTransport transport, SessionRetries retries) {
+    this(sessionId, false, transport, retries);
+  }
+
+  SessionCalls(
+      long sessionId, boolean isReadOnly, SessionTransport transport, SessionRetries retries) {
     this.sessionId = sessionId;
+    this.isReadOnly = isReadOnly;
     this.transport = transport;
     this.retries = retries;
   }
@@ -48,6 +55,13 @@ public final class SessionCalls {
   /** Numbers all later mutations above those of the process that had the session before. */
   public void continueAfter(long lastMutation) {
     mutations.set(lastMutation);
+  }
+
+  /** Fails a mount's write at once if no change of permissions could ever admit it. */
+  public void requireWritable() {
+    if (isReadOnly && retries.mode == SessionRetries.Mode.WAIT) {
+      throw ErrorCode.PERMISSION_DENIED.exception("permission denied: the session is read-only");
+    }
   }
 
   /** Makes any unary call but a mutation. */
@@ -81,6 +95,7 @@ public final class SessionCalls {
    *     SESSION_EXPIRED
    */
   public MutateResponse mutate(MutateRequest.Builder mutation) {
+    requireWritable();
     MutateRequest request =
         mutation.setSessionId(sessionId).setSequence(mutations.incrementAndGet()).build();
     return retries.run(

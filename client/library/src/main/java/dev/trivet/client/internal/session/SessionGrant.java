@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.session;
 
+import dev.trivet.client.internal.routing.Route;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -54,16 +55,22 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
   public static SessionGrant open(
       Channel channel, OpenSessionRequest request, Duration limit, LongSupplier nanoTime) {
     Duration attempt = Duration.ofMillis(request.getTtlMillis()).dividedBy(3);
+    Route route = new Route();
     LeaseTerms terms = request.hasLease() ? request.getLease() : null;
     long began = nanoTime.getAsLong();
     for (boolean isRetry = false; ; isRetry = true) {
       try {
         long sent = nanoTime.getAsLong();
         SessionResponse opened =
-            call(channel, VolumesGrpc.getOpenSessionMethod(), request, attempt);
+            call(channel, VolumesGrpc.getOpenSessionMethod(), request, options(route, attempt));
         // An earlier attempt may have opened the session, and its time would count from then.
         return isRetry
-            ? renew(channel, opened.getSession().getSessionId(), terms, attempt, nanoTime)
+            ? renew(
+                channel,
+                opened.getSession().getSessionId(),
+                terms,
+                options(route, attempt),
+                nanoTime)
             : new SessionGrant(opened, sent, terms);
       } catch (TrivetException e) {
         // The session that an earlier attempt opened may have expired before it was renewed.
@@ -83,11 +90,12 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
    */
   public static SessionGrant resume(
       Channel channel, long sessionId, LeaseTerms terms, LongSupplier nanoTime) {
+    Route route = new Route();
     while (true) {
       try {
-        return renew(channel, sessionId, terms, RESUME_ATTEMPT, nanoTime);
+        return renew(channel, sessionId, terms, options(route, RESUME_ATTEMPT), nanoTime);
       } catch (TrivetException e) {
-        if (!SessionRetries.isRetried(e.code())) {
+        if (!SessionRetries.isRetried(e.code()) && !SessionRetries.isLockout(e.code())) {
           throw e;
         }
         SessionRetries.pause(RETRY_PAUSE.toMillis(), e);
@@ -95,11 +103,15 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
     }
   }
 
+  static CallOptions options(Route route, Duration limit) {
+    return CallOptions.DEFAULT.withDeadlineAfter(limit).withOption(Route.OPTION, route);
+  }
+
   static SessionGrant renew(
       Channel channel,
       long sessionId,
       @Nullable LeaseTerms terms,
-      Duration limit,
+      CallOptions options,
       LongSupplier nanoTime) {
     RenewSessionRequest.Builder request = RenewSessionRequest.newBuilder().setSessionId(sessionId);
     if (terms != null) {
@@ -107,14 +119,16 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
     }
     long sent = nanoTime.getAsLong();
     return new SessionGrant(
-        call(channel, VolumesGrpc.getRenewSessionMethod(), request.build(), limit),
+        call(channel, VolumesGrpc.getRenewSessionMethod(), request.build(), options),
         sent,
         terms == null ? null : terms.toBuilder().clearResumption().build());
   }
 
   private static <Q> SessionResponse call(
-      Channel channel, MethodDescriptor<Q, SessionResponse> method, Q request, Duration limit) {
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limit);
+      Channel channel,
+      MethodDescriptor<Q, SessionResponse> method,
+      Q request,
+      CallOptions options) {
     try {
       return ClientCalls.blockingUnaryCall(channel, method, options, request);
     } catch (StatusRuntimeException e) {

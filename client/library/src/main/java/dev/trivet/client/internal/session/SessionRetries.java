@@ -36,7 +36,9 @@ public final class SessionRetries {
 
   /** What a call does while the cluster is unavailable. */
   public enum Mode {
-    /** Waits through an outage of any length, until the session is closing. For mounts. */
+    /**
+     * Waits through an outage or a lockout of any length, until the session is closing. For mounts.
+     */
     WAIT,
     /** Fails after {@link #PATIENCE}, all of which one attempt may use. For commands. */
     FAIL
@@ -87,6 +89,21 @@ public final class SessionRetries {
     return code.isTransient() && code != ErrorCode.EXTENT_UNAVAILABLE;
   }
 
+  /**
+   * Whether the cluster rejects the caller rather than the request. A mount waits that out, because
+   * its password, user or role may be in the middle of a change.
+   */
+  static boolean isLockout(ErrorCode code) {
+    return code.effect() == Effect.UNAUTHENTICATED
+        || code == ErrorCode.AUTH_FAILED
+        || code == ErrorCode.PERMISSION_DENIED;
+  }
+
+  /** Whether this error is retried without a limit. */
+  boolean waitsOut(ErrorCode code) {
+    return mode == Mode.WAIT && (isOutage(code) || isLockout(code));
+  }
+
   <A> A run(String method, boolean isMutation, Attempt<A> attempt) {
     listener.callBegan(method);
     try {
@@ -120,7 +137,7 @@ public final class SessionRetries {
 
       requireRetriable(error, isMutation);
       isUnanswered |= error.code().effect() == Effect.UNKNOWN;
-      if (mode == Mode.WAIT && isOutage(error.code())) {
+      if (waitsOut(error.code())) {
         since = nanoTime.getAsLong();
       } else if (error.code() == ErrorCode.INTERNAL || patienceLeft(since).isNegative()) {
         roundsLeft--;
@@ -152,7 +169,8 @@ public final class SessionRetries {
       throw error;
     }
     requireLive();
-    if (!(isMutation ? isUndecided(error.code()) : isRetried(error.code()))) {
+    if (!waitsOut(error.code())
+        && !(isMutation ? isUndecided(error.code()) : isRetried(error.code()))) {
       throw error;
     }
   }

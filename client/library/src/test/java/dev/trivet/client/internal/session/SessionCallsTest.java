@@ -55,6 +55,17 @@ final class SessionCallsTest {
   }
 
   @Test
+  void aMountWaitsOutRejectedCredentialsAndACommandDoesNot() {
+    for (ErrorCode code :
+        List.of(ErrorCode.AUTH_FAILED, ErrorCode.PERMISSION_DENIED, ErrorCode.USER_EMPTY)) {
+      ErrorCode[] minutes = {code, code, code, code, ErrorCode.NO_ENTRY};
+
+      assertFails(ErrorCode.NO_ENTRY, () -> failing(Mode.WAIT, minutes).attributes(1));
+      assertFails(code, () -> failing(Mode.FAIL, minutes).attributes(1));
+    }
+  }
+
+  @Test
   void aMountDoesNotWaitForeverForOneExtent() {
     SessionCalls calls =
         failing(Mode.WAIT, ErrorCode.EXTENT_UNAVAILABLE, ErrorCode.EXTENT_UNAVAILABLE);

@@ -1,0 +1,90 @@
+package dev.trivet.client.internal.rpc;
+
+import dev.trivet.client.internal.input.InputText;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The logins that a client tries, in order, when it needs a token. The one that last worked stays
+ * among them, so a password file may be changed before the password itself. Thread-safe.
+ */
+public final class Logins {
+  private final @Nullable Path passwordFile;
+  private volatile Login accepted;
+  private volatile Login offered = Login.NOBODY;
+
+  /**
+   * Starts with the configured login.
+   *
+   * @param passwordFile is read again for each token; null if the password is fixed
+   */
+  public Logins(Login first, @Nullable Path passwordFile) {
+    this.accepted = first;
+    this.passwordFile = passwordFile;
+  }
+
+  /**
+   * Reads a password, without its trailing newline.
+   *
+   * @throws TrivetException INVALID_ARGUMENT if the file cannot be read
+   */
+  public static String readPassword(Path file) {
+    try {
+      return InputText.read(file).replaceFirst("\\R\\z", "");
+    } catch (IOException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the password file " + file + " cannot be read: " + e, e);
+    }
+  }
+
+  boolean hasUser() {
+    return accepted.isSomebody();
+  }
+
+  /** The login of the password file as it is now, or else the one that last worked. */
+  public Login current() {
+    Login known = accepted;
+    // A pipe can be read only once, and opening it again may block.
+    if (passwordFile == null || !Files.isRegularFile(passwordFile)) {
+      return known;
+    }
+    try {
+      return new Login(known.user(), readPassword(passwordFile));
+    } catch (TrivetException ignored) {
+      // The file is being replaced.
+      return known;
+    }
+  }
+
+  /** Each password as given precedes its trimmed form, because spaces may belong to it. */
+  List<Login> candidates() {
+    return Stream.of(current(), offered, accepted)
+        .filter(Login::isSomebody)
+        .flatMap(login -> Stream.of(login, login.trimmed()))
+        .distinct()
+        .toList();
+  }
+
+  void accept(Login login) {
+    accepted = login;
+  }
+
+  /**
+   * Adds another process's login. It never replaces the user, to whom the sessions belong.
+   *
+   * @param isVerified whether it is known to work; only then does a client without a user take it
+   */
+  public void offer(Login login, boolean isVerified) {
+    if (login.user().equals(accepted.user())) {
+      offered = login;
+    } else if (isVerified && !hasUser()) {
+      accepted = login;
+    }
+  }
+}
