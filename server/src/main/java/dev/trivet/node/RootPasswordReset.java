@@ -3,7 +3,6 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.auth.Passwords;
-import dev.trivet.api.edge.Statuses;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Asker;
@@ -95,7 +94,7 @@ public final class RootPasswordReset {
     Refusal failure = Refusal.parseFrom(Files.readAllBytes(response));
     Files.delete(response);
     if (!failure.getCode().isEmpty()) {
-      throw Statuses.ofRefusal(failure);
+      throw errorOf(failure);
     }
   }
 
@@ -170,7 +169,7 @@ public final class RootPasswordReset {
             .build();
     Outcome outcome = get(log.propose(change), ErrorCode.OUTCOME_UNKNOWN).outcome();
     if (outcome.hasRefusal()) {
-      throw Statuses.ofRefusal(outcome.getRefusal());
+      throw errorOf(outcome.getRefusal());
     }
   }
 
@@ -180,6 +179,10 @@ public final class RootPasswordReset {
     } catch (ExecutionException | TimeoutException e) {
       throw onFailure.exception("the node did not reach a majority of the cluster", e);
     }
+  }
+
+  private static TrivetException errorOf(Refusal refusal) {
+    return ErrorCode.valueOf(refusal.getCode()).exception(refusal.getMessage());
   }
 
   private static Path responseFile(Path directory, HashedPassword hash) {
