@@ -78,6 +78,18 @@ final class BucketImportTest {
   }
 
   @Test
+  void aKeyThatBothSidesHaveDeletedIsNoConflict() {
+    node.run(0, "bucket create expired --versioning enabled");
+    node.putAll("expired", List.of("key"));
+    copy(0, "expired", "");
+
+    node.run(0, "blob rm expired/key");
+    node.run(0, "blob rm expired-copy/key");
+
+    assertThat(copy(0, "expired", "")).contains("0 copied", "2 unchanged");
+  }
+
+  @Test
   void versionsKeepTheirOwnLocks() {
     SampleBucket source = new SampleBucket(node.s3, "locked");
     source.fillLocked();

@@ -84,6 +84,12 @@ record KeyImport(
     List<SourceVersion> missing =
         wanted.stream().takeWhile(version -> !imported.containsKey(version.id())).toList();
     if (!missing.isEmpty() && !stored.isEmpty() && !isFromSource(stored.getFirst())) {
+      if (stored.getFirst().getIsDeleteMarker()
+          && missing.stream().allMatch(SourceVersion::isDeleteMarker)) {
+        // The same lifecycle rule runs on both servers, and each adds its own marker.
+        report.count(counts -> counts.setUnchanged(counts.getUnchanged() + wanted.size()));
+        return false;
+      }
       if (wanted.size() > 1
           || !Manifests.etag(stored.getFirst()).equals(wanted.getFirst().id().getEtag())) {
         throw new IOException("Trivet has a version that this import did not write, and keeps it");
