@@ -2,8 +2,16 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.Ports;
+import dev.trivet.api.s3.S3Options;
+import dev.trivet.foreign.TestCertificates;
+import dev.trivet.node.InProcessCluster;
+import dev.trivet.node.NodeTls;
+import dev.trivet.peer.tls.Certificates;
+import dev.trivet.peer.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -147,6 +155,29 @@ final class BucketImportTest {
     assertThat(node.s3.getBucketLifecycleConfiguration(get -> get.bucket("flawed")).rules())
         .extracting(LifecycleRule::id)
         .containsExactly("tiered");
+  }
+
+  @Test
+  void aSourceWithAPrivateAuthorityIsReachedOnlyWithItsCertificate(@TempDir Path directory)
+      throws Exception {
+    TestCertificates ca = new TestCertificates(directory, "ca").sign("n1");
+    NodeTls tls =
+        new NodeTls(
+            Certificates.read(
+                new TlsFiles(ca.certificate("n1"), ca.key("n1"), null), InstantSource.system()),
+            null);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
+    String command = node.importCommand("https://" + address, "");
+
+    try (InProcessCluster source =
+        new InProcessCluster(
+            directory, 1, plain -> plain.with(tls).with(new S3Options(address, List.of())))) {
+      source.awaitStart("n1");
+
+      assertThat(node.run(1, command)).contains("cannot reach", "trusted authority");
+      assertThat(node.run(1, command + " --source-cacert " + ca.authority()))
+          .contains("InvalidAccessKeyId");
+    }
   }
 
   @Test
