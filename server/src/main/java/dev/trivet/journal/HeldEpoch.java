@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
+import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.volumes.Mutations;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,6 +43,11 @@ final class HeldEpoch {
    */
   private long synced;
 
+  /** The first entry of the last record that was found torn. */
+  private long torn;
+
+  private boolean hasReportedTail;
+
   // Where the next record is written.
   private int segment = NO_SEGMENT;
   private int offset;
@@ -59,12 +65,17 @@ final class HeldEpoch {
 
   /** When this returns, each entry up to the request's last is on the disk or applied. */
   void append(JournalAppend append, long applied) throws IOException {
+    JournalInvariant.TAIL_FOLLOWS_SEAL.require(
+        !hasReportedTail, "an append is admitted after the tail was reported");
     discard(applied);
     if (append.getFirst() - 1 > Math.max(synced, applied)) {
       throw ErrorCode.PRECONDITION_FAILED.exception(
           "this node lacks the entries before " + append.getFirst());
     }
     if (lastOf(append) <= synced) {
+      JournalInvariant.ACKNOWLEDGED_IS_SYNCED.require(
+          synced <= discarded || hadEntryAfter(synced - 1),
+          "a repeated append is acknowledged without its record");
       return;
     }
     int size = RecordFormat.sizeOf(append);
@@ -80,8 +91,8 @@ final class HeldEpoch {
       segments.write(segment, offset, RecordFormat.encode(segments.manifest().getMarker(), append));
       segments.sync(segment);
     } catch (IOException e) {
-      // Not released, so that nothing is written to it until a restart.
-      segment = NO_SEGMENT;
+      pool.markFailed(segment);
+      leaveSegment();
       throw e;
     }
     add(append, segment, offset);
@@ -95,6 +106,21 @@ final class HeldEpoch {
     records.add(new Location(append.getFirst(), lastOf(append), inSegment, atOffset, size));
     heldBytes += size;
     pool.retain(inSegment);
+  }
+
+  void addTorn(long first) {
+    torn = Math.max(torn, first);
+  }
+
+  boolean hasTornAfter(long entry) {
+    return torn > entry;
+  }
+
+  /** Checks a tail before it is reported, given the last entry that is applied anywhere. */
+  void noteTail(boolean isEnd, long applied) {
+    JournalInvariant.ONLY_APPLIED_IS_DISCARDED.require(
+        !isEnd || synced <= applied, "the end is reported before an acknowledged entry");
+    hasReportedTail = true;
   }
 
   /** Frees the records that end at or before an entry. */

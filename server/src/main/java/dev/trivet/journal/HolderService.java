@@ -12,6 +12,7 @@ import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.journal.JournalTail;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
+import dev.trivet.state.journals.JournalInvariant;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
@@ -49,7 +50,12 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
       }
       authorize.run();
       appendOrCatchUp(request);
-      isFailing = false;
+      if (isFailing) {
+        isFailing = false;
+        LOG.info(getMarker("HolderService.recovered"), "the journal can be written again");
+      }
+    } catch (JournalInvariant.Violation e) {
+      throw reported(e);
     } catch (IOException e) {
       // Mounts continue with the other holders, so only this node can report it.
       if (!isFailing && !(e instanceof ClosedChannelException)) {
@@ -84,6 +90,8 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
         catchUp();
       }
       return holder.tail(position);
+    } catch (JournalInvariant.Violation e) {
+      throw reported(e);
     } catch (IOException e) {
       throw ErrorCode.INTERNAL.exception("failed to read the journal: " + e, e);
     }
@@ -97,6 +105,13 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
     } catch (TrivetException e) {
       observer.onError(PeerErrors.toStatus(e));
     }
+  }
+
+  /** Callers go on with the other holders, so a violation would otherwise stay unnoticed. */
+  private static JournalInvariant.Violation reported(JournalInvariant.Violation violation) {
+    LOG.error(
+        getMarker("HolderService.invariant"), "the journal has a bug; please report it", violation);
+    return violation;
   }
 
   /** Passes a read barrier, and starts the holder. */

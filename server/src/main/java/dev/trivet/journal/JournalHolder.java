@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,12 +95,37 @@ public final class JournalHolder {
     long marker = segments.manifest().getMarker();
     for (int offset = 0; offset < bytes.limit(); offset += RecordFormat.BLOCK_BYTES) {
       JournalAppend record = RecordFormat.decode(marker, bytes, offset);
-      if (record != null) {
-        JournalRecord journal = journals.find(record.getVolumeId(), record.getEpoch());
-        if (journal != null && HeldEpoch.lastOf(record) > journal.getApplied()) {
-          held(journal).add(record, segment, offset);
+      boolean isIntact = record != null;
+      if (!isIntact) {
+        record = RecordFormat.decodeFlipped(marker, bytes, offset);
+      }
+      if (record == null) {
+        noteTorn(RecordFormat.decodeStart(marker, bytes, offset), journals);
+        continue;
+      }
+      JournalRecord journal = journals.find(record.getVolumeId(), record.getEpoch());
+      if (journal != null && HeldEpoch.lastOf(record) > journal.getApplied()) {
+        // A damaged record supplies no entries, but keeps this node from reporting the end.
+        held(journal).add(record, segment, offset);
+        if (!isIntact) {
+          LOG.warn(
+              getMarker("JournalHolder.flipped-bit"),
+              "journal segment {} has a flipped bit in the record at {}; volume id {} depends on the other nodes' copies",
+              segment,
+              offset,
+              journal.getVolumeId());
         }
       }
+    }
+  }
+
+  private void noteTorn(@Nullable JournalAppend start, AppliedJournals journals) {
+    if (start == null) {
+      return;
+    }
+    JournalRecord journal = journals.find(start.getVolumeId(), start.getEpoch());
+    if (journal != null) {
+      held(journal).addTorn(start.getFirst());
     }
   }
 
@@ -135,9 +161,13 @@ public final class JournalHolder {
       boolean mayHaveLost =
           position.getEpoch() <= segments.manifest().getDamagedEpoch()
               || epoch.hadEntryAfter(position.getApplied());
+      boolean isEnd = entries.isEmpty() && !mayHaveLost;
+      // Read again under the lock, because a trim may have come in between.
+      epoch.noteTail(isEnd, Math.max(position.getApplied(), requireSealed(position).getApplied()));
       return JournalTail.newBuilder()
           .addAllEntries(entries)
-          .setIsEnd(entries.isEmpty() && !mayHaveLost)
+          .setIsEnd(isEnd)
+          .setIsTorn(isEnd && epoch.hasTornAfter(position.getApplied()))
           .build();
     }
   }

@@ -56,6 +56,7 @@ public final class JournalRecovery implements AutoCloseable {
   private final PeerNetwork peers;
   private final Supplier<AppliedJournals> applied;
   private final HolderService local;
+  private final RecoveryDelays delays = new RecoveryDelays(System::nanoTime);
   private final JournalReplay replay = new JournalReplay(this::commit);
 
   /** The epochs that are queued or being worked on. */
@@ -80,12 +81,13 @@ public final class JournalRecovery implements AutoCloseable {
   /** Starts the work that is due at this log time. Call it often, on the leader. */
   public void round(long nowMillis, List<Member> voters) {
     Set<Long> voterIds = voters.stream().map(Member::id).collect(Collectors.toSet());
+    delays.retain(applied.get().unclosed().values());
     for (JournalRecord journal : applied.get().unclosed().values()) {
       boolean isDue =
           journal.getState() == JournalRecord.State.SEALED
               || nowMillis - journal.getUpdatedMillis() > IDLE_MILLIS
               || !voterIds.equals(Set.copyOf(journal.getHoldersList()));
-      if (isDue && active.add(journal.getEpoch())) {
+      if (isDue && !delays.isBackingOff(journal) && active.add(journal.getEpoch())) {
         threads.execute(() -> recover(journal.getVolumeId(), journal.getEpoch()));
       }
     }
@@ -97,7 +99,7 @@ public final class JournalRecovery implements AutoCloseable {
       while (log.leadership().isSelf() && (journal = applied.get().find(volumeId, epoch)) != null) {
         if (journal.getState() == JournalRecord.State.OPEN) {
           var _ = commit(JournalBarrier.seal(journal, /* force= */ false));
-        } else if (!replay.step(journal, tails(journal))) {
+        } else if (!step(journal)) {
           Thread.sleep(BACKOFF);
           return;
         }
@@ -110,6 +112,21 @@ public final class JournalRecovery implements AutoCloseable {
     } finally {
       active.remove(epoch);
     }
+  }
+
+  private boolean step(JournalRecord journal) throws InterruptedException {
+    List<JournalTail> tails =
+        tails(journal).stream().map(tail -> delays.worthReplaying(journal, tail)).toList();
+    if (RecoveryDelays.isDoubtful(journal, tails)) {
+      if (delays.awaitsAbsentHolder(journal)) {
+        return false;
+      }
+      LOG.warn(
+          getMarker("JournalRecovery.torn-end"),
+          "taking the last journal record of volume id {} for a torn write, which an absent node could not confirm",
+          journal.getVolumeId());
+    }
+    return replay.step(journal, tails);
   }
 
   /** Asks all holders, and returns as soon as the responses allow a step. */
@@ -158,8 +175,11 @@ public final class JournalRecovery implements AutoCloseable {
   }
 
   private Outcome commit(JournalCommand command) {
-    return JournalBarrier.await(log.propose(Command.newBuilder().setJournal(command).build()))
-        .outcome();
+    Outcome outcome =
+        JournalBarrier.await(log.propose(Command.newBuilder().setJournal(command).build()))
+            .outcome();
+    delays.noteOutcome(command, outcome);
+    return outcome;
   }
 
   @Override

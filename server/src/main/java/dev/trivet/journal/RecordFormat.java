@@ -1,9 +1,14 @@
 package dev.trivet.journal;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import dev.trivet.proto.journal.JournalAppend;
+import dev.trivet.store.checksum.RecordChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class RecordFormat {
   static final int BLOCK_BYTES = 4096;
   private static final int HEADER_BYTES = 16;
+
+  /** The four numbers that precede the entries, at their longest and with their tags. */
+  private static final int NUMBERS_BYTES = 44;
 
   private RecordFormat() {}
 
@@ -46,6 +54,69 @@ final class RecordFormat {
     return checksum(payload.duplicate()) == bytes.getInt(offset + 12)
         ? JournalAppend.parseFrom(payload)
         : null;
+  }
+
+  /**
+   * The record that a single flipped bit has damaged, or null. It only tells which entries are
+   * lost: a torn write can pass for such a record by chance, so the content must not be replayed.
+   */
+  static @Nullable JournalAppend decodeFlipped(long marker, ByteBuffer bytes, int offset) {
+    if (Long.bitCount(bytes.getLong(offset) ^ marker) > 1) {
+      return null;
+    }
+    int size = bytes.limit() - offset;
+    ByteBuffer copy = ByteBuffer.allocate(size).put(0, bytes, offset, size);
+    return IntStream.concat(IntStream.range(0, HEADER_BYTES), flippedPayloadByte(copy).stream())
+        .flatMap(at -> IntStream.range(at * Byte.SIZE, (at + 1) * Byte.SIZE))
+        .mapToObj(bit -> decodeWithFlip(marker, copy, bit))
+        .flatMap(Optional::stream)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static OptionalInt flippedPayloadByte(ByteBuffer record) {
+    int length = record.getInt(8);
+    if (length <= 0 || length > record.limit() - HEADER_BYTES) {
+      return OptionalInt.empty();
+    }
+    ByteBuffer checked =
+        ByteBuffer.allocate(length + RecordChecksum.BYTES)
+            .put(0, record, HEADER_BYTES, length)
+            .putInt(length, record.getInt(12));
+    return RecordChecksum.flippedByte(checked).stream()
+        .filter(at -> at < length)
+        .map(at -> HEADER_BYTES + at)
+        .findFirst();
+  }
+
+  private static Optional<JournalAppend> decodeWithFlip(long marker, ByteBuffer record, int bit) {
+    int at = bit / Byte.SIZE;
+    byte found = record.get(at);
+    try {
+      return Optional.ofNullable(
+          decode(marker, record.put(at, (byte) (found ^ (1 << (bit % Byte.SIZE)))), 0));
+    } catch (IOException _) {
+      return Optional.empty();
+    } finally {
+      record.put(at, found);
+    }
+  }
+
+  /**
+   * The unverified numbers at the start of a record that is not intact; null without the marker.
+   */
+  static @Nullable JournalAppend decodeStart(long marker, ByteBuffer bytes, int offset) {
+    if (bytes.getLong(offset) != marker) {
+      return null;
+    }
+    JournalAppend.Builder start = JournalAppend.newBuilder();
+    try {
+      start.mergeFrom(
+          CodedInputStream.newInstance(bytes.slice(offset + HEADER_BYTES, NUMBERS_BYTES)));
+    } catch (IOException _) {
+      // The entries are cut off, and the fields before them have been read.
+    }
+    return start.build();
   }
 
   private static int checksum(ByteBuffer payload) {

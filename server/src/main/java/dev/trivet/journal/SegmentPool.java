@@ -1,8 +1,11 @@
 package dev.trivet.journal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.journals.Journals;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /** Counts the uses of each segment, and hands out those that have none. Thread-safe. */
@@ -12,6 +15,10 @@ final class SegmentPool {
 
   private final Segments segments;
   private final AtomicIntegerArray uses = new AtomicIntegerArray(MAX_SEGMENTS);
+
+  /** Segments in which a write has failed. They are tried again once no other can be had. */
+  @GuardedBy("this")
+  private final BitSet failed = new BitSet();
 
   SegmentPool(Segments segments) {
     this.segments = segments;
@@ -24,9 +31,13 @@ final class SegmentPool {
     }
     int count = segments.manifest().getCount();
     for (int segment = 0; segment < count; segment++) {
-      if (uses.compareAndSet(segment, 0, 1)) {
+      if (!failed.get(segment) && uses.compareAndSet(segment, 0, 1)) {
         return segment;
       }
+    }
+    if (count >= MAX_SEGMENTS && !failed.isEmpty()) {
+      failed.clear();
+      return take();
     }
     if (count >= MAX_SEGMENTS) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception("all journal segments are in use");
@@ -36,11 +47,16 @@ final class SegmentPool {
     return segment;
   }
 
+  synchronized void markFailed(int segment) {
+    failed.set(segment);
+  }
+
   void retain(int segment) {
     uses.incrementAndGet(segment);
   }
 
   void release(int segment) {
-    uses.decrementAndGet(segment);
+    JournalInvariant.ONLY_APPLIED_IS_DISCARDED.require(
+        uses.decrementAndGet(segment) >= 0, "a segment is released more often than it was used");
   }
 }

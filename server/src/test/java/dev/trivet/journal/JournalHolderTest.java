@@ -206,18 +206,63 @@ final class JournalHolderTest {
   }
 
   @Test
-  void aDamagedLastRecordLooksTornOnlyAfterARestart() throws IOException {
+  void noFlippedBitOfTheLastRecordIsTakenForTheEnd() throws IOException {
     append(1, 1, "a");
+    byte[] intact = files.read(0, 0, 16 + request(1, 1, "a").build().getSerializedSize()).array();
+    for (int bit = 0; bit < intact.length * Byte.SIZE; bit++) {
+      byte[] damaged = intact.clone();
+      damaged[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
+      files.write(0, 0, ByteBuffer.wrap(damaged));
+      set(1, State.OPEN, 0);
+      restart();
 
-    flip(segment(), 26);
-
-    assertThat(tail(1, 0)).isEqualTo(UNKNOWN);
-    restart();
-    assertThat(tail(1, 0)).isEqualTo(END);
+      assertThat(tail(1, 0)).as("bit %d", bit).isEqualTo(UNKNOWN);
+      assertThat(tail(1, 1)).isEqualTo(END);
+    }
   }
 
   @Test
-  void aSegmentThatCannotBeWrittenIsNotUsedAgain() throws IOException {
+  void aHeavilyDamagedLastRecordLooksTornOnlyAfterARestart() throws IOException {
+    append(1, 1, "a".repeat(2 * BLOCK));
+    files.write(0, BLOCK, ByteBuffer.allocate(512));
+    assertThat(tail(1, 0)).isEqualTo(UNKNOWN);
+
+    restart();
+
+    assertThat(holder.tail(JournalReplay.positionOf(set(1, State.SEALED, 0))))
+        .isEqualTo(END.toBuilder().setIsTorn(true).build());
+    assertThat(holder.tail(JournalReplay.positionOf(set(1, State.SEALED, 1)))).isEqualTo(END);
+  }
+
+  @Test
+  void aHolderWorksAgainAfterAWriteHasFailedInEverySegment() throws IOException {
+    while (files.manifest().getCount() < SegmentPool.MAX_SEGMENTS) {
+      var _ = files.add();
+    }
+    Path away = Files.move(directory.resolve("journal"), directory.resolve("away"));
+    for (int attempt = 0; attempt < 2 * SegmentPool.MAX_SEGMENTS; attempt++) {
+      assertThatThrownBy(() -> append(1, 1, "a")).isInstanceOf(IOException.class);
+    }
+    Files.move(away, directory.resolve("journal"));
+
+    append(1, 1, "a");
+
+    assertThat(tail(1, 0)).isEqualTo(entries("a"));
+  }
+
+  @Test
+  void aHolderWhoseStateGoesBackDoesNotRespond() throws IOException {
+    append(1, 1, "a");
+    assertThat(tail(1, 1)).isEqualTo(END);
+    holder.trim();
+
+    assertThatThrownBy(() -> tail(1, 0)).hasMessageStartingWith("ONLY_APPLIED_IS_DISCARDED");
+    set(1, State.OPEN, 1);
+    assertThatThrownBy(() -> append(1, 2, "b")).hasMessageStartingWith("TAIL_FOLLOWS_SEAL");
+  }
+
+  @Test
+  void aSegmentThatCannotBeWrittenIsAvoided() throws IOException {
     var _ = files.add();
     Files.delete(segment());
 

@@ -102,6 +102,8 @@ public final class Journals {
    */
   public static JournalRecord advance(
       EntryContext context, JournalRecord journal, long applied, boolean isWanted) {
+    JournalInvariant.STORE_IS_PREFIX.require(
+        applied >= journal.getApplied(), "the applied entry goes back");
     JournalRecord.Builder changed = journal.toBuilder().setApplied(applied);
     if (isWanted && journal.getState() == State.OPEN) {
       changed.setUpdatedMillis(context.timeMillis());
@@ -125,6 +127,8 @@ public final class Journals {
   }
 
   public static void close(EntryContext context, JournalRecord journal) {
+    JournalInvariant.TAIL_FOLLOWS_SEAL.require(
+        journal.getState() == State.SEALED, "a journal is closed without a seal");
     context.rows().delete(Table.JOURNAL, key(UNCLOSED, journal.getVolumeId()));
     write(context, journal.toBuilder().setState(State.CLOSED));
   }

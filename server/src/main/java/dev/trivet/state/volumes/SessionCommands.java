@@ -11,6 +11,7 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.fencing.FencingRules;
@@ -264,7 +265,11 @@ public final class SessionCommands {
         return inUse(context, volume, session);
       }
     }
-    return endAll(context, sessions);
+    Outcome waiting = endAll(context, sessions);
+    JournalInvariant.OTHERS_WAIT_FOR_CLOSE.require(
+        waiting != null || Journals.unclosed(context.rows(), volume.getId()) == null,
+        "a volume is free while its journal is not closed");
+    return waiting;
   }
 
   /**

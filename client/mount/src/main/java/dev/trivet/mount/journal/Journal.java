@@ -1,5 +1,7 @@
 package dev.trivet.mount.journal;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -353,6 +355,10 @@ public final class Journal implements AutoCloseable {
       if (isClosed) {
         return;
       }
+      checkState(
+          committedSequence <= sequence && sequence <= lastSequence,
+          "entry %s is committed out of order",
+          sequence);
       while (!uncommitted.isEmpty() && uncommitted.getFirst().sequence <= sequence) {
         smallBytes -= uncommitted.removeFirst().smallBytes();
       }

@@ -1,5 +1,7 @@
 package dev.trivet.mount.journal;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
@@ -209,6 +211,10 @@ final class JournalReplicator {
       if (bytes > 0 && bytes + entry.inlineBytes() > APPEND_BYTES) {
         break;
       }
+      checkState(
+          entry.sequence == after + 1 + append.getEntriesCount(),
+          "entry %s is sent under another number",
+          entry.sequence);
       ByteString encoded = entry.encode();
       append.addEntries(encoded);
       bytes += encoded.size();

@@ -1,4 +1,4 @@
-package dev.trivet.replicate.ratis;
+package dev.trivet.store.checksum;
 
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
  * Verifies a log record: a buffer whose last four bytes are the big-endian CRC-32C (RFC 3720, 12.1)
  * of the bytes before them.
  */
-final class RecordChecksum {
-  static final int BYTES = Integer.BYTES;
+public final class RecordChecksum {
+  public static final int BYTES = Integer.BYTES;
 
   /**
    * The Castagnoli polynomial, bit-reversed to match the order in which bits enter the checksum.
@@ -18,7 +18,7 @@ final class RecordChecksum {
 
   private RecordChecksum() {}
 
-  static boolean isRight(ByteBuffer record) {
+  public static boolean isRight(ByteBuffer record) {
     return difference(record) == 0;
   }
 
@@ -29,7 +29,7 @@ final class RecordChecksum {
    * n bits, other damage looks like a single flipped bit with probability n / 2^32, or one in 8,000
    * for 64 KiB.
    */
-  static OptionalInt flippedByte(ByteBuffer record) {
+  public static OptionalInt flippedByte(ByteBuffer record) {
     int difference = difference(record);
     int covered = record.limit() - BYTES;
     if (Integer.bitCount(difference) == 1) {
