@@ -2,11 +2,13 @@ package dev.trivet.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import dev.trivet.mount.posix.PosixAcl;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records of a pax extended header, as ISO 8859-1 strings. Commons Compress converts them from
@@ -24,6 +26,9 @@ final class PaxRecords {
   /** The keyword of each ACL's text form, by the name of its extended attribute. */
   static final Map<ByteString, String> ACLS =
       Map.of(PosixAcl.ACCESS, "SCHILY.acl.access", PosixAcl.DEFAULT, "SCHILY.acl.default");
+
+  private static final String COMMENT = "comment";
+  private static final String BIRTH_TIME = "trivet.birth_time_nanos=";
 
   private PaxRecords() {}
 
@@ -62,6 +67,21 @@ final class PaxRecords {
   /** Whether these are the records of a sparse file in format 1.0 of 2 GiB or more. */
   static boolean isLargeSparse(Map<String, String> records) {
     return Long.parseLong(records.getOrDefault(SPARSE_SIZE, "0")) > Integer.MAX_VALUE;
+  }
+
+  /** Adds it as a comment, because GNU tar prints a warning for each use of bsdtar's keyword. */
+  static void putBirthTime(Map<String, String> records, long nanos) {
+    if (nanos != 0) {
+      records.put(COMMENT, BIRTH_TIME + nanos);
+    }
+  }
+
+  /** What {@link #putBirthTime} has added; null if there is no such comment. */
+  static @Nullable Long birthTime(Map<String, String> records) {
+    String comment = records.getOrDefault(COMMENT, "");
+    return comment.startsWith(BIRTH_TIME)
+        ? Longs.tryParse(comment.substring(BIRTH_TIME.length()))
+        : null;
   }
 
   static String xattrKeyword(ByteString name) {

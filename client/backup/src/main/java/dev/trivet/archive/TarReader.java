@@ -16,6 +16,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -143,6 +144,7 @@ final class TarReader implements Closeable {
             .setMode(type | (header.getMode() & Modes.PERMISSION_BITS))
             .setUid(id(header.getLongUserId(), "user id"))
             .setGid(id(header.getLongGroupId(), "group id"))
+            .setBirthTimeNanos(birthTime(header, pax))
             .setModifyTimeNanos(modified)
             .setAccessTimeNanos(accessed == null ? modified : accessed.to(TimeUnit.NANOSECONDS));
     List<Range> data = List.of();
@@ -169,6 +171,14 @@ final class TarReader implements Closeable {
       default -> {}
     }
     return new ArchiveEntry(lastPath, attributes.build(), "", xattrs(pax), data);
+  }
+
+  /** 0 if the entry has none. */
+  private static long birthTime(TarArchiveEntry header, Map<String, String> pax) {
+    FileTime ofBsdtar = header.getCreationTime();
+    return ofBsdtar == null
+        ? Objects.requireNonNullElse(PaxRecords.birthTime(pax), 0L)
+        : ofBsdtar.to(TimeUnit.NANOSECONDS);
   }
 
   private static int type(TarArchiveEntry header) throws IOException {

@@ -64,6 +64,7 @@ final class TarWriter {
     header.setLinkName(fitted(link, PaxRecords.LINK_PATH, pax));
     pax.put("mtime", seconds(attributes.getModifyTimeNanos()));
     pax.put("atime", seconds(attributes.getAccessTimeNanos()));
+    PaxRecords.putBirthTime(pax, attributes.getBirthTimeNanos());
     addXattrs(entry, pax);
     writePax(pax);
 

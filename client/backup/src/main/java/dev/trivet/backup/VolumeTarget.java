@@ -47,6 +47,7 @@ final class VolumeTarget {
             .setMode(file.permissions())
             .setUid(saved.getUid())
             .setGid(saved.getGid())
+            .setBirthTimeNanos(session.storableBirthTime(saved))
             .setAccessTimeNanos(saved.getAccessTimeNanos())
             .setModifyTimeNanos(saved.getModifyTimeNanos());
     if (file.isRegular()) {

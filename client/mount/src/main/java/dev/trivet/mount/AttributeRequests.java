@@ -33,6 +33,16 @@ final class AttributeRequests {
     put(request, files.attributes(request.node()));
   }
 
+  /** Linux 6.6 and later send this instead of GETATTR if a program asks for the birth time. */
+  void statx(FileSystem files, Request request) {
+    Attributes found = files.attributes(request.node());
+    Answers.statx(
+        request.reply(),
+        FileTypes.stat(found),
+        found.getBirthTimeNanos(),
+        FileSystem.CACHE_SECONDS);
+  }
+
   /** chmod, chown, truncate and utimens ({@code fuse_setattr_in}). */
   void set(FileSystem files, Request request) {
     ByteBuffer body = request.body();

@@ -54,6 +54,11 @@ final class Changes {
     isWriteBehind = durability == Durability.DURABILITY_FSYNC;
   }
 
+  /** The cluster's feature level, or a lower one. */
+  int featureLevel() {
+    return featureLevel.getAsInt();
+  }
+
   /** Whether the cluster accepts inode numbers and times from the mount. */
   boolean isExtended() {
     return isWriteBehind || featureLevel.getAsInt() >= JOURNAL_FEATURE_LEVEL;

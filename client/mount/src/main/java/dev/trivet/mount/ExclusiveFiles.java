@@ -138,6 +138,11 @@ final class ExclusiveFiles implements ExclusiveFileSystem {
   }
 
   @Override
+  public void rename(Rename rename, MakeNode whiteout) {
+    replaced.rename(rename, whiteout);
+  }
+
+  @Override
   public List<DirectoryName> list(long directory, ByteString after) {
     return cache.list(directory, after);
   }

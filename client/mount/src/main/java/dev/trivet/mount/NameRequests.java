@@ -7,6 +7,7 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
@@ -15,6 +16,8 @@ import java.nio.ByteBuffer;
 
 /** Requests about names. The kernel lets one of them at a time change a directory. */
 final class NameRequests {
+  private static final int RENAME_WHITEOUT = 4;
+
   private final FileRequests opened;
 
   NameRequests(FileRequests opened) {
@@ -119,14 +122,21 @@ final class NameRequests {
 
   private void rename(
       FileSystem files, Request request, long newParent, int flags, ByteBuffer body) {
-    files.rename(
+    Rename rename =
         Rename.newBuilder()
             .setOldParent(request.node())
             .setOldName(name(body))
             .setNewParent(newParent)
             .setNewName(name(body))
-            .setFlags(flags)
-            .build());
+            .setFlags(flags & ~RENAME_WHITEOUT)
+            .build();
+    if ((flags & RENAME_WHITEOUT) == 0) {
+      files.rename(rename);
+    } else {
+      // A whiteout is the character device 0:0. The kernel has rejected RENAME_EXCHANGE with it.
+      MakeNode.Builder whiteout = MakeNode.newBuilder().setMode(Modes.CHARACTER_DEVICE);
+      files.rename(rename, named(request, whiteout, rename.getOldName()));
+    }
     request.reply();
   }
 

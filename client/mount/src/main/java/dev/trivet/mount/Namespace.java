@@ -7,6 +7,7 @@ import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
@@ -85,7 +86,8 @@ final class Namespace {
     long now = changes.now();
     Operation.Builder operation =
         Operation.newBuilder().setMakeNode(node.toBuilder().setInode(number));
-    Attributes made = InodeRules.newInode(node, parent.attributes(), number, now);
+    Attributes made =
+        InodeRules.newInode(node, parent.attributes(), number, now, changes.featureLevel());
     long sequence = changes.record(operation, now);
     if (node.getUnnamed()) {
       Inode inode = cache.add(made);
@@ -125,7 +127,7 @@ final class Namespace {
     }
   }
 
-  private void added(Inode parent, ByteString name, Attributes attributes, long sequence) {
+  void added(Inode parent, ByteString name, Attributes attributes, long sequence) {
     Inode made = cache.add(attributes);
     cache.changed(made, sequence);
     setName(parent, name, made, attributes.getChangeTimeNanos(), sequence);
@@ -193,12 +195,39 @@ final class Namespace {
     return sequence;
   }
 
+  void rename(Rename rename) {
+    prepareRename(rename);
+    changes.accept(() -> new RenameChange(this, cache, changes, files, rename).apply(null));
+  }
+
+  /** As {@link dev.trivet.mount.posix.FileSystem#rename(Rename, MakeNode)}. */
+  void rename(Rename rename, MakeNode whiteout) {
+    if (!changes.isExtended()) {
+      throw new ErrnoException(Errno.EINVAL);
+    }
+    prepareRename(rename);
+    while (!space.add(
+        FileLimits.INODE_BYTES, () -> changes.accept(() -> tryRename(rename, whiteout)))) {
+      numbers.reserve();
+    }
+  }
+
+  /** False if no inode number is left. An attempt that fails only skips a number. */
+  private boolean tryRename(Rename rename, MakeNode whiteout) {
+    long number = numbers.take();
+    if (number != 0) {
+      MakeNode numbered = whiteout.toBuilder().setInode(number).build();
+      var _ = new RenameChange(this, cache, changes, files, rename).apply(numbered);
+    }
+    return number != 0;
+  }
+
   /**
    * Closed files are written back first, so that a new name never refers to partial content. So is
    * an open file that replaces another: a crash could otherwise leave the name with neither the old
    * nor the new content.
    */
-  void rename(Rename rename) {
+  private void prepareRename(Rename rename) {
     List<Inode> involved =
         cache.run(
             () -> {
@@ -213,7 +242,6 @@ final class Namespace {
     List<Inode> moved = rename.getFlags() == NameRules.EXCHANGE ? involved : involved.subList(0, 1);
     files.awaitClosed(
         inode -> moved.stream().anyMatch(each -> each.isDirectory() || each.number() == inode));
-    changes.accept(() -> new RenameChange(this, cache, changes, files, rename).apply());
   }
 
   // The methods below must be called inside a run of the cache.

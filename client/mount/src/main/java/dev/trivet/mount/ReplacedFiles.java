@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,16 +27,24 @@ final class ReplacedFiles {
   }
 
   void rename(Rename rename) {
+    keepingTarget(rename, () -> names.rename(rename));
+  }
+
+  void rename(Rename rename, MakeNode whiteout) {
+    keepingTarget(rename, () -> names.rename(rename, whiteout));
+  }
+
+  private void keepingTarget(Rename rename, Runnable change) {
     Attributes target =
         rename.getFlags() == 0 ? names.lookup(rename.getNewParent(), rename.getNewName()) : null;
     if (target == null || !FileTypes.isRegular(target)) {
-      names.rename(rename);
+      change.run();
       return;
     }
     long inode = target.getInode();
     files.open(inode);
     try {
-      names.rename(rename);
+      change.run();
     } finally {
       if (attributes.get(inode).getLinks() > 0 || !held.add(inode)) {
         files.close(inode);

@@ -1,5 +1,7 @@
 package dev.trivet.mount;
 
+import com.google.common.base.Supplier;
+import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.mount.kernel.Request;
@@ -42,8 +44,9 @@ final class XattrRequests {
   /** {@code fuse_getxattr_in}. Only root sees the names in the trusted namespace. */
   void list(FileSystem files, Request request) {
     ByteString.Output names = ByteString.newOutput();
+    Supplier<Boolean> isRoot = Suppliers.memoize(request::mayBeFromRoot);
     for (ByteString name : files.xattrs(request.node()).names()) {
-      if (request.uid() == 0 || !name.startsWith(TRUSTED)) {
+      if (!name.startsWith(TRUSTED) || isRoot.get()) {
         names.write(name.toByteArray(), 0, name.size());
         names.write(0);
       }

@@ -121,15 +121,21 @@ public final class FeatureLevel {
   }
 
   private static int requiredBy(MutateVolume command) {
+    int ofOperations =
+        command.getOperationsList().stream().mapToInt(FeatureLevel::requiredBy).max().orElse(0);
+    if (ofOperations >= LARGE_DATA) {
+      return ofOperations;
+    }
     if (command.hasCheckpoint() || command.hasVoters()) {
       return REPLICATED_JOURNAL;
     }
-    return command.getFinishInodesCount() > 0
-        ? BOUNDED_COMMANDS
-        : command.getOperationsList().stream().mapToInt(FeatureLevel::requiredBy).max().orElse(0);
+    return command.getFinishInodesCount() > 0 ? BOUNDED_COMMANDS : ofOperations;
   }
 
   private static int requiredBy(Operation operation) {
+    if (operation.getSetAttributes().getBirthTimeNanos() != 0) {
+      return LARGE_DATA;
+    }
     if (operation.getMakeNode().getMayBePrivate()) {
       return SHORT_LEASES;
     }

@@ -12,6 +12,7 @@ import dev.trivet.proto.files.RemoveDirectory;
 import dev.trivet.proto.files.ReserveInodes;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.log.InodeRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 
 /**
  * Creates and removes names, except by rename.
@@ -49,8 +50,9 @@ final class NameOperations {
         operation.getInode() == 0
             ? volume.numberFor(operation)
             : volume.takeReserved(operation.getInode());
+    int level = FeatureLevel.in(volume.context().rows());
     Attributes attributes =
-        InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos());
+        InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos(), level);
     boolean isDirectory = Modes.isDirectory(attributes);
     InodeRecord.Builder made =
         InodeRecord.newBuilder()

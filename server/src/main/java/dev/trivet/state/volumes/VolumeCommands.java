@@ -250,6 +250,7 @@ public final class VolumeCommands {
 
   private static InodeRecord root(EntryContext context) {
     long nowNanos = context.timeMillis() * 1_000_000;
+    boolean hasBirthTime = InodeRules.storesBirthTimes(FeatureLevel.in(context.rows()));
     Attributes attributes =
         Attributes.newBuilder()
             .setInode(InodeRules.ROOT)
@@ -258,6 +259,7 @@ public final class VolumeCommands {
             .setAccessTimeNanos(nowNanos)
             .setModifyTimeNanos(nowNanos)
             .setChangeTimeNanos(nowNanos)
+            .setBirthTimeNanos(hasBirthTime ? nowNanos : 0)
             .build();
     return InodeRecord.newBuilder().setAttributes(attributes).setParent(InodeRules.ROOT).build();
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * released, unless the inode is pinned.
  */
 public final class Inode extends Cached {
-  private static final int OVERHEAD_BYTES = 280;
+  private static final int OVERHEAD_BYTES = 288;
   private static final int XATTR_OVERHEAD_BYTES = 120;
 
   private final long number;

@@ -59,6 +59,16 @@ public final class Answers {
     stat.put(out);
   }
 
+  /**
+   * {@code fuse_statx_out}.
+   *
+   * @param birthNanos since the epoch; 0 if the file has no birth time
+   */
+  public static void statx(ByteBuffer out, Stat stat, long birthNanos, int cacheSeconds) {
+    out.putLong(cacheSeconds).putInt(0).putInt(0).putLong(0).putLong(0);
+    stat.putExtended(out, birthNanos);
+  }
+
   /** {@code fuse_open_out}; the handle comes back with every request on the open file. */
   public static void opened(ByteBuffer out, long handle, int flags) {
     out.putLong(handle).putInt(flags).putInt(0);

@@ -57,6 +57,14 @@ final class Callers {
     return (pending(read(pid, "status")) & SIGINT_BIT) != 0 && statField(pid, TERMINAL_FIELD) != 0;
   }
 
+  /** False if the thread is known to use files as another user than 0. */
+  static boolean mayBeRoot(int pid) {
+    // The last of the line's four ids is the one for file systems.
+    return read(pid, "status").stream()
+        .filter(line -> line.startsWith("Uid:"))
+        .allMatch(line -> line.endsWith("\t0"));
+  }
+
   /** 0 if the thread is gone. */
   private static long statField(int pid, int index) {
     // The command's name may contain anything.

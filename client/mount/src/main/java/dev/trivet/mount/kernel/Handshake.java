@@ -53,20 +53,23 @@ final class Handshake {
         throw new IOException(
             "the kernel speaks FUSE " + major + "." + minor + "; 7.31 or later is needed");
       }
-      handler.negotiated((body.getInt(12) & InitFlags.FUSE_SETXATTR_EXT) != 0);
+      int offered = body.getInt(12);
+      int secondWord = (offered & InitFlags.FUSE_INIT_EXT) == 0 ? 0 : body.getInt(16);
+      handler.negotiated((offered & InitFlags.FUSE_SETXATTR_EXT) != 0);
       request
           .reply()
           .putInt(InitFlags.MAJOR)
           .putInt(Math.min(minor, InitFlags.NEWEST_MINOR))
           .putInt(body.getInt(8))
-          .putInt(
-              body.getInt(12) & (InitFlags.WANTED | (handler.keepsLocks() ? InitFlags.LOCKS : 0)))
+          .putInt(offered & (InitFlags.WANTED | (handler.keepsLocks() ? InitFlags.LOCKS : 0)))
           .putShort((short) RequestReaders.MAX_REQUESTS)
           .putShort((short) (RequestReaders.MAX_REQUESTS * 3 / 4))
           .putInt(FuseConnection.MAX_TRANSFER_BYTES)
           .putInt(1) // Times have nanoseconds.
           .putShort((short) (FuseConnection.MAX_TRANSFER_BYTES / PAGE_BYTES))
-          .put(new byte[34]);
+          .putShort((short) 0) // The alignment of DAX mappings.
+          .putInt(secondWord & InitFlags.WANTED_IN_SECOND_WORD)
+          .put(new byte[28]);
       request.send();
     }
   }

@@ -22,6 +22,17 @@ final class InitFlags {
 
   static final int FUSE_SETXATTR_EXT = 1 << 29;
 
+  /** A second word of flags follows. Linux 5.17. */
+  static final int FUSE_INIT_EXT = 1 << 30;
+
+  /** In the second word: a handle that bypasses the page cache can be mapped. Linux 6.6. */
+  private static final int FUSE_DIRECT_IO_ALLOW_MMAP = 1 << 4;
+
+  /** In the second word: the mount can be id-mapped. Linux 6.12. See {@link Request#uid}. */
+  private static final int FUSE_ALLOW_IDMAP = 1 << 8;
+
+  static final int WANTED_IN_SECOND_WORD = FUSE_DIRECT_IO_ALLOW_MMAP | FUSE_ALLOW_IDMAP;
+
   /** FUSE_POSIX_LOCKS and FUSE_FLOCK_LOCKS. Without them the kernel keeps locks itself. */
   static final int LOCKS = (1 << 1) | (1 << 10);
 
@@ -40,6 +51,7 @@ final class InitFlags {
           | FUSE_POSIX_ACL
           | FUSE_HANDLE_KILLPRIV_V2
           | FUSE_SETXATTR_EXT
+          | FUSE_INIT_EXT
           | FUSE_MAX_PAGES
           | FUSE_CACHE_SYMLINKS;
 

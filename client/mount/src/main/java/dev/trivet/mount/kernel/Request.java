@@ -25,6 +25,7 @@ public final class Request {
   private static final int IN_HEADER_BYTES = 40;
   private static final int OUT_HEADER_BYTES = 16;
   private static final int FUSE_WRITE_CACHE = 1;
+  private static final int FUSE_INVALID_UIDGID = -1;
 
   /** Exceeds any request of names, paths and numbers. A longer request carries file data. */
   private static final int LONGEST_SHORT_BYTES = 8192;
@@ -192,6 +193,18 @@ public final class Request {
     return inBytes.getLong(16);
   }
 
+  /**
+   * Whether the caller is user 0, or cannot be identified. This may read from {@code /proc}, and
+   * must not guard more than the kernel's own checks leave open.
+   */
+  public boolean mayBeFromRoot() {
+    return uid() == FUSE_INVALID_UIDGID ? Callers.mayBeRoot(pid()) : uid() == 0;
+  }
+
+  /**
+   * The owner of the inode that this request creates. For other requests, it and {@link #gid} are
+   * the caller's before Linux 6.12, and -1 since, because the mount may be id-mapped.
+   */
   public int uid() {
     return inBytes.getInt(24);
   }

@@ -1,6 +1,7 @@
 package dev.trivet.mount.posix;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.Errno;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
@@ -60,6 +61,16 @@ public interface FileSystem {
   void removeDirectory(long parent, ByteString name);
 
   void rename(Rename rename);
+
+  /**
+   * RENAME_WHITEOUT: renames, and creates a node at the old name in the same atomic change.
+   *
+   * @param rename not an exchange
+   * @throws ErrnoException EINVAL if this is not supported
+   */
+  default void rename(Rename rename, MakeNode whiteout) {
+    throw new ErrnoException(Errno.EINVAL);
+  }
 
   /** The next names of a directory, in byte order; empty only at its end. */
   List<DirectoryName> list(long directory, ByteString after);

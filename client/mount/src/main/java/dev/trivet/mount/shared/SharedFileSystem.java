@@ -206,16 +206,36 @@ final class SharedFileSystem implements FileSystem {
     var _ = committer.publish(Operation.newBuilder().setRemoveDirectory(removal));
   }
 
-  /** What moves is written back first, so that a new name never refers to partial content. */
   @Override
   public void rename(Rename rename) {
+    publishAfterWrites(prepareRename(rename), Operation.newBuilder().setRename(rename));
+  }
+
+  @Override
+  public void rename(Rename rename, MakeNode whiteout) {
+    space.requireDisks(0);
+    long moved = prepareRename(rename);
+    long now = committer.now();
+    List<Operation> both =
+        List.of(
+            Operation.newBuilder().setRename(rename).setTimeNanos(now).build(),
+            Operation.newBuilder().setMakeNode(whiteout).setTimeNanos(now).build());
+    var _ = data.afterWrites(moved, () -> committer.commit(both, null));
+    committer.awaitSeen();
+  }
+
+  /**
+   * What moves is written back first, so that a new name never refers to partial content.
+   *
+   * @return the moved inode, which the caller must still write back; 0 if there is none
+   */
+  private long prepareRename(Rename rename) {
     Attributes moved = metadata.lookup(rename.getOldParent(), rename.getOldName());
     boolean isExchange = (rename.getFlags() & NameRules.EXCHANGE) != 0;
     if (isExchange || (moved != null && Modes.isDirectory(moved))) {
       data.flushAll();
     }
-    publishAfterWrites(
-        moved == null ? 0 : moved.getInode(), Operation.newBuilder().setRename(rename));
+    return moved == null ? 0 : moved.getInode();
   }
 
   private OperationResult publishAfterWrites(long inode, Operation.Builder operation) {
