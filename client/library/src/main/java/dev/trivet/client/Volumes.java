@@ -63,9 +63,17 @@ public final class Volumes {
             .build());
   }
 
-  /** Like {@link #create(String, long, boolean)}, with every option. */
+  /**
+   * Like {@link #create(String, long, boolean)}, with every option.
+   *
+   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} below
+   *     feature level 7, or UNIMPLEMENTED if the node does not know that level
+   */
   public VolumeRecord create(CreateVolumeRequest request) {
     requireQuota(request.getQuotaBytes());
+    if (request.hasRoot()) {
+      return attempts.writeOnce(VolumesGrpc.getCreateVolumeWithRootMethod(), request).getVolume();
+    }
     var method =
         request.getFrom().isEmpty()
             ? VolumesGrpc.getCreateVolumeMethod()

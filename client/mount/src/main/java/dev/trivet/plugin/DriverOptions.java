@@ -4,15 +4,19 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durabilities;
+import dev.trivet.client.internal.input.RootOptions;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
+import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.DriverMountOptions;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param mount null if no mount option is turned on
  * @param from the volume or snapshot to clone; empty for none
  * @param schedule null if the option is not given
+ * @param root null if none of uid, gid and mode is given
  */
 public record DriverOptions(
     long quotaBytes,
@@ -32,7 +37,8 @@ public record DriverOptions(
     @Nullable Boolean shared,
     @Nullable DriverMountOptions mount,
     String from,
-    @Nullable SnapshotSchedule schedule) {
+    @Nullable SnapshotSchedule schedule,
+    @Nullable RootDirectory root) {
   private static final String DURABILITY = "durability";
   private static final String FROM = "from";
   private static final String SNAPSHOTS = "snapshots";
@@ -43,6 +49,19 @@ public record DriverOptions(
 
   /** The name that other drivers use for the quota. */
   private static final String SIZE = "size";
+
+  private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
+
+  /** Without options for the root directory. */
+  public DriverOptions(
+      long quotaBytes,
+      Durability durability,
+      @Nullable Boolean shared,
+      @Nullable DriverMountOptions mount,
+      String from,
+      @Nullable SnapshotSchedule schedule) {
+    this(quotaBytes, durability, shared, mount, from, schedule, null);
+  }
 
   /**
    * Reads the options.
@@ -56,6 +75,7 @@ public record DriverOptions(
     Durability durability = Durability.DURABILITY_UNSPECIFIED;
     String from = "";
     SnapshotSchedule schedule = null;
+    Map<String, String> root = new HashMap<>();
     DriverMountOptions.Builder mount = DriverMountOptions.newBuilder();
     for (Map.Entry<String, Value> option : options.getFieldsMap().entrySet()) {
       if (option.getKey().equals(DURABILITY)) {
@@ -74,6 +94,10 @@ public record DriverOptions(
         schedule = SnapshotSchedules.parse(option.getValue().getStringValue());
         continue;
       }
+      if (OF_ROOT.contains(option.getKey())) {
+        root.put(option.getKey(), option.getValue().getStringValue());
+        continue;
+      }
       if (option.getKey().equals(READ_ONLY)) {
         mount.setReadOnly(isOn(option));
         continue;
@@ -86,7 +110,7 @@ public record DriverOptions(
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "unknown option '"
                 + option.getKey()
-                + "': the options are quota (or size), as 500m or 1g, durability, shared, from, snapshots, ro and suid");
+                + "': the options are quota (or size), as 500m or 1g, durability, shared, from, snapshots, uid, gid, mode, ro and suid");
       }
       long bytes = ByteSize.parse(option.getValue().getStringValue());
       if (isGiven && bytes != quotaBytes) {
@@ -102,7 +126,8 @@ public record DriverOptions(
         shared,
         mount.getReadOnly() || mount.getSuid() ? mount.build() : null,
         from,
-        schedule);
+        schedule,
+        RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")));
   }
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
@@ -182,6 +207,9 @@ public record DriverOptions(
     }
     if (mount != null) {
       request.setDriverMountOptions(mount);
+    }
+    if (root != null) {
+      request.setRoot(root);
     }
     return request.build();
   }

@@ -75,7 +75,7 @@ final class AuditedCalls {
     add(NEVER, "trivet.v1.Volumes", "DescribeSession ReadFile ReadRange WriteExtent Mutate");
     add(NEVER, "trivet.sharing.v1.SharedMounts", "FollowChanges ReadShared UpdateMount");
     add(ALWAYS, "trivet.v1.Volumes", "CreateVolume DeleteVolume UpdateVolume");
-    add(ALWAYS, "trivet.v1.Volumes", "CloneVolume UndeleteVolume PurgeTrash");
+    add(ALWAYS, "trivet.v1.Volumes", "CloneVolume CreateVolumeWithRoot UndeleteVolume PurgeTrash");
     add(NEVER, "trivet.v1.Admin", "Status");
     add(BY_REQUEST, "trivet.v1.Admin", "Restore");
     add(ALWAYS, "trivet.v1.Admin", "AddMember PromoteMember RemoveMember TransferLeader");

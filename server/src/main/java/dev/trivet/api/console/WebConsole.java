@@ -85,6 +85,7 @@ public final class WebConsole {
                   "UndeleteVolume",
                   "PurgeTrash",
                   "CloneVolume",
+                  "CreateVolumeWithRoot",
                   "Lookup",
                   "ReadDirectory")));
 

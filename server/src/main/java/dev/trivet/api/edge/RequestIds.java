@@ -72,6 +72,7 @@ public final class RequestIds implements ServerInterceptor {
               TransfersGrpc.getApplyMethod(),
               VolumesGrpc.getCreateVolumeMethod(),
               VolumesGrpc.getCloneVolumeMethod(),
+              VolumesGrpc.getCreateVolumeWithRootMethod(),
               VolumeSnapshotsGrpc.getCreateMethod(),
               VolumeSnapshotsGrpc.getDeleteMethod(),
               VolumeSnapshotsGrpc.getRollbackMethod(),

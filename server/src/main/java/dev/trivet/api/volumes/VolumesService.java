@@ -129,10 +129,19 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     if (request.hasSnapshotSchedule()) {
       create.setSnapshotSchedule(request.getSnapshotSchedule());
     }
+    if (request.hasRoot()) {
+      create.setRoot(request.getRoot());
+    }
     if (request.hasDriverMountOptions()) {
       create.setDriverMountOptions(request.getDriverMountOptions());
     }
     propose(observer, Command.newBuilder().setCreateVolume(create), VolumeDescriptions::response);
+  }
+
+  @Override
+  public void createVolumeWithRoot(
+      CreateVolumeRequest request, StreamObserver<VolumeResponse> observer) {
+    createVolume(request, observer);
   }
 
   @Override

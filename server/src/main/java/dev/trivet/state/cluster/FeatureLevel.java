@@ -63,6 +63,9 @@ public final class FeatureLevel {
     if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
       return SHORT_LEASES;
     }
+    if (command.getCreateVolume().hasRoot()) {
+      return LARGE_DATA;
+    }
     if (usesSnapshots(command)) {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }

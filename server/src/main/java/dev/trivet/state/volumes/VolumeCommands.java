@@ -7,6 +7,7 @@ import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.Done;
@@ -35,7 +36,7 @@ public final class VolumeCommands {
    */
   public static final int MAX_VOLUMES = 10_000;
 
-  private static final int ROOT_MODE = Modes.DIRECTORY | 0755;
+  private static final int ROOT_PERMISSIONS = 0755;
   static final Outcome DONE = Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
 
   private VolumeCommands() {}
@@ -85,6 +86,9 @@ public final class VolumeCommands {
   private static Outcome withContent(
       EntryContext context, CreateVolume command, VolumeRecord.Builder volume) {
     boolean isClone = !command.getFrom().isEmpty();
+    if (command.hasRoot()) {
+      requireValid(command.getRoot(), isClone);
+    }
     if (isClone) {
       Clones.inherit(context, command, volume);
     }
@@ -93,7 +97,7 @@ public final class VolumeCommands {
       Sweep.fillClone(context, id);
     } else {
       byte[] rootKey = VolumeRows.pair(id, InodeRules.ROOT);
-      context.rows().put(Table.INODE, rootKey, root(context).toByteArray());
+      context.rows().put(Table.INODE, rootKey, root(context, command.getRoot()).toByteArray());
     }
     Outcome created = publish(context, volume.setId(id).build());
     return command.hasSnapshotSchedule()
@@ -248,13 +252,28 @@ public final class VolumeCommands {
     return EntryContext.refuse(ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + name);
   }
 
-  private static InodeRecord root(EntryContext context) {
+  private static void requireValid(RootDirectory root, boolean isClone) {
+    if (isClone) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a clone has the root directory of its source: leave out uid, gid and mode");
+    }
+    // Linux cannot change an inode whose owner is this id.
+    if (root.getUid() == -1 || root.getGid() == -1) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a uid or gid is at most 4294967294, got 4294967295");
+    }
+    Modes.requirePermissions(root.getMode());
+  }
+
+  private static InodeRecord root(EntryContext context, RootDirectory wanted) {
     long nowNanos = context.timeMillis() * 1_000_000;
     boolean hasBirthTime = InodeRules.storesBirthTimes(FeatureLevel.in(context.rows()));
     Attributes attributes =
         Attributes.newBuilder()
             .setInode(InodeRules.ROOT)
-            .setMode(ROOT_MODE)
+            .setMode(Modes.DIRECTORY | (wanted.hasMode() ? wanted.getMode() : ROOT_PERMISSIONS))
+            .setUid(wanted.getUid())
+            .setGid(wanted.getGid())
             .setLinks(2)
             .setAccessTimeNanos(nowNanos)
             .setModifyTimeNanos(nowNanos)

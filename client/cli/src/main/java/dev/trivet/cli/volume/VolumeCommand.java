@@ -12,6 +12,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.DeleteVolumeResponse;
 import dev.trivet.proto.api.ListVolumesResponse;
+import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.TrashSummary;
@@ -67,21 +68,25 @@ public final class VolumeCommand {
               description =
                   "Allow several mounts at once. Not for databases; see the manual for its guarantees.")
           boolean isShared,
+      @Mixin RootDirectoryOptions rootOptions,
       @Option(names = "--if-absent", description = "Succeed if the volume already exists.")
           boolean ifAbsent) {
     long quotaBytes = Quantities.size("--quota", quota, output::hint);
+    RootDirectory root = rootOptions.parse();
     Durability rule =
         durability == null ? Durability.DURABILITY_UNSPECIFIED : Durabilities.parse(durability);
     try (TrivetClient client = connection.connect()) {
-      CreateVolumeRequest request =
+      CreateVolumeRequest.Builder request =
           CreateVolumeRequest.newBuilder()
               .setName(name)
               .setQuotaBytes(quotaBytes)
               .setDurability(rule)
               .setShared(isShared)
-              .setIfAbsent(ifAbsent)
-              .build();
-      print(client.volumes().create(request), output);
+              .setIfAbsent(ifAbsent);
+      if (root != null) {
+        request.setRoot(root);
+      }
+      print(client.volumes().create(request.build()), output);
       return 0;
     }
   }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     footer = {
       "Docker names the driver after its socket: trivet. Volumes take the option quota (or size):",
       "docker volume create -d trivet --opt quota=1g NAME (size=1g means the same)",
-      "They also take durability (fsync or close), shared, ro and suid.",
+      "They also take durability (fsync or close), shared, uid, gid, mode, ro and suid.",
       "from=VOLUME[@NAME] makes a new volume a clone; snapshots=hourly=24,daily=7 sets a schedule.",
       "Example: trivet volume-plugin --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379"
     })

@@ -75,13 +75,14 @@ record WantedVolume(
 
   private VolumeRecord findOrCreate(Volumes volumes) {
     long quota = Math.max(Arguments.quotaBytes(range), options.quotaBytes());
+    var request = options.toRequest(name).toBuilder();
+    if (!source.isEmpty()) {
+      // A StorageClass serves clones too, and they have the root directory of their source.
+      request.clearRoot();
+    }
     try {
       return volumes.create(
-          options.toRequest(name).toBuilder()
-              .setQuotaBytes(quota)
-              .setShared(isShared)
-              .setFrom(source)
-              .build());
+          request.setQuotaBytes(quota).setShared(isShared).setFrom(source).build());
     } catch (TrivetException e) {
       // CSI prescribes OUT_OF_RANGE for a source that does not fit.
       throw e.code() == ErrorCode.QUOTA_EXCEEDED

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.CharMatcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 public final class InputText {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
   private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final CharMatcher INVISIBLE = CharMatcher.forPredicate(InputText::isInvisible);
 
   private InputText() {}
 
@@ -59,5 +61,17 @@ public final class InputText {
   /** The text without a leading byte order mark and without white space at its ends. */
   public static String trim(String text) {
     return withoutByteOrderMark(text.strip()).strip();
+  }
+
+  /** Whether this is a space of any kind, a control character, or a mark without width. */
+  public static boolean isInvisible(char character) {
+    return Character.isSpaceChar(character)
+        || Character.isISOControl(character)
+        || Character.getType(character) == Character.FORMAT;
+  }
+
+  /** The text without {@linkplain #isInvisible invisible} characters at its ends. */
+  public static String withoutInvisibleEnds(String text) {
+    return INVISIBLE.trimFrom(text);
   }
 }

@@ -5,6 +5,7 @@ import { quotaField, quotaWarning } from "../components/quota.js";
 import { call } from "../lib/api.js";
 import { parseSize } from "../lib/format.js";
 import { navigate, route } from "../lib/router.js";
+import { parseRoot, ROOT_FIELDS } from "./root-directory.js";
 import { describeSchedule, keepsFewer, parseSchedule, scheduleFields } from "./schedule.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
@@ -44,18 +45,22 @@ export function createVolume() {
       quotaField(),
       ...settingsFields({ shared: false, durability: FSYNC }),
       scheduleFields(),
+      ROOT_FIELDS,
     ],
     warn: ({ quota }) => quotaWarning(quota),
     action: "Create",
     async submit(values) {
       const schedule = parseSchedule(values);
+      const root = parseRoot(values);
+      const method = root ? "Volumes/CreateVolumeWithRoot" : "Volumes/CreateVolume";
       // Defaults are left out, because a cluster at a low feature level rejects these fields.
-      const { volume } = await call("Volumes/CreateVolume", {
+      const { volume } = await call(method, {
         name: values.name.trim(),
         quotaBytes: parseSize(values.quota),
         shared: Boolean(values.shared),
         durability: values.durability === FSYNC ? undefined : values.durability,
         snapshotSchedule: describeSchedule(schedule) ? schedule : undefined,
+        root,
       });
       return `Created ${volume.name}.`;
     },
