@@ -175,7 +175,7 @@ public final class Settings implements IDefaultValueProvider {
     List<Setting> keys = new ArrayList<>();
     for (String key : SettingNames.keys(option)) {
       String variable = SettingNames.variable(key);
-      String inEnvironment = environment.get(variable);
+      String inEnvironment = inEnvironment(key);
       if (inEnvironment != null) {
         variables.add(new Setting(variable, inEnvironment, "environment " + variable));
       }
@@ -191,8 +191,13 @@ public final class Settings implements IDefaultValueProvider {
    * An option's value in the environment or the file, by its name in the file; null if it has none.
    */
   public @Nullable String valueOf(String key) {
-    String variable = environment.get(SettingNames.variable(key));
+    String variable = inEnvironment(key);
     return variable != null ? variable : file.values().get(key);
+  }
+
+  private @Nullable String inEnvironment(String key) {
+    String value = environment.get(SettingNames.variable(key));
+    return value == null ? null : SettingsFile.trimmed(key, value);
   }
 
   /** Every option of the command that was parsed, in the order of their names. */

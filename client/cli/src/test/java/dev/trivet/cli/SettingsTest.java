@@ -11,6 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SettingsTest {
   private final CommandUse use = new CommandUse();
@@ -104,6 +106,19 @@ final class SettingsTest {
 
     assertThat(use.errors().getFirst()).contains("sets 'timeout' twice");
     assertThat(use.errors().get(2)).contains("cannot read the settings in");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0xa0, 0x202f, 0x3000, 0x200b, 0x200e, 0x2060, 0xfeff, 0xad, 0x85})
+  void invisibleCharactersAroundKeysAndValuesAreIgnored(int character) throws IOException {
+    String mark = Character.toString(character);
+    Path file = write("~# comment\n~\n~get.limit ~=~ -1~ \n".replace("~", mark));
+
+    assertThat(use.run(Map.of("TRIVET_CONFIG", file.toString()), "get", "k")).isEqualTo(2);
+    assertThat(use.run(Map.of("TRIVET_GET_LIMIT", mark + "-2" + mark), "get", "k")).isEqualTo(2);
+
+    assertThat(use.errors())
+        .contains("limit is -1; it must be at least 0", "limit is -2; it must be at least 0");
   }
 
   private Path write(String text) throws IOException {

@@ -132,6 +132,15 @@ final class BucketPolicyTest {
         .hasMessageContaining(message);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"\"Id\":\"a\",} | 11", "// comment | 2", "\"Id\" 1} | 7", "} x | 4", "\"Id\": | 6"})
+  void aSyntaxErrorNamesItsPosition(String secondLine, int column) {
+    assertThatThrownBy(() -> BucketPolicy.parse("{\n" + secondLine, "b"))
+        .hasMessage("The policy is not valid JSON near line 2, column " + column + ".");
+  }
+
   private static BucketPolicy policy(String statements) {
     String json = "{'Version':'2012-10-17','Statement':[" + statements + "]}";
     return BucketPolicy.parse(json.replace('\'', '"'), "b");
