@@ -134,6 +134,9 @@ final class FileRequests {
     // The kernel's offset for an append is the size that it saw last.
     boolean isAppend = sharing != null && flags.appends() && !request.isPageWriteBack();
     int accepted = accept(files, request, isAppend);
+    if (sharing != null && request.isPageWriteBack()) {
+      sharing.pagesWrittenBack(inode, body.getLong(0) >> NUMBER_SHIFT);
+    }
     if (sharing != null && isAppend && !isUncached) {
       sharing.pages().changed(inode, () -> true);
     }

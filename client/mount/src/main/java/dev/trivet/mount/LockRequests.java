@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Requests about the locks of a shared volume ({@code fuse_lk_in}). One that may wait gets a thread
@@ -35,6 +36,7 @@ final class LockRequests {
   private final VolumeSession session;
   private final SharedMount mount;
   private final KernelChannel kernel;
+  private final LongConsumer fetchPages;
   private final Budget.Share slots = WAITERS.share();
 
   /** The requests that have their own thread, by number. Guarded by this object's monitor. */
@@ -46,10 +48,15 @@ final class LockRequests {
   /** Set once another process is to respond to the waiters. */
   private boolean isSaved;
 
-  LockRequests(VolumeSession session, SharedMount mount, KernelChannel kernel) {
+  /**
+   * @param fetchPages has the kernel write back the mapped pages of an inode
+   */
+  LockRequests(
+      VolumeSession session, SharedMount mount, KernelChannel kernel, LongConsumer fetchPages) {
     this.session = session;
     this.mount = mount;
     this.kernel = kernel;
+    this.fetchPages = fetchPages;
     mount.locks().setBacklogTest(kernel::isBacklogged);
   }
 
@@ -76,7 +83,10 @@ final class LockRequests {
       mount.locks().unlock(inode, wanted.owner(), wanted.range());
       return;
     }
-    if (mount.isAlone() && mount.pages().isCurrent(inode) && mount.locks().tryLock(inode, wanted)) {
+    if (mount.isAlone()
+        && !mount.locks().isDowngrade(inode, wanted)
+        && mount.tryRefreshPages(inode)
+        && mount.locks().tryLock(inode, wanted)) {
       return;
     }
     LockRequest.Builder waiter = LockRequest.newBuilder().setUnique(request.unique());
@@ -156,6 +166,9 @@ final class LockRequests {
       BooleanSupplier isInterrupted,
       BooleanSupplier isAbandoned)
       throws InterruptedException {
+    if (mount.locks().isDowngrade(inode, wanted)) {
+      mount.locks().beforeDowngrade(inode, () -> fetchPages.accept(inode));
+    }
     boolean isTaken =
         waits
             ? mount
@@ -169,7 +182,7 @@ final class LockRequests {
     if (!isTaken) {
       return session.isOver() ? Errno.EIO : waits ? Errno.EINTR : Errno.EAGAIN;
     }
-    mount.pages().awaitCurrent(inode);
+    mount.refreshPages(inode);
     return session.awaitCertain(isInterrupted) ? 0 : Errno.EIO;
   }
 

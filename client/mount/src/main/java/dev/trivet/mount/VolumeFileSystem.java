@@ -267,7 +267,9 @@ final class VolumeFileSystem implements RequestHandler {
     mapped.connect(kernel);
     if (source instanceof SharedMount shared) {
       shared.connect(kernel);
-      locks = new LockRequests(session, shared, kernel);
+      locks =
+          new LockRequests(
+              session, shared, kernel, inode -> mapped.fetch(inode, this::attributesIfReadable));
       inheritedLockRequests.forEach(locks::start);
     }
   }

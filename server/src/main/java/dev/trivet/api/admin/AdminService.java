@@ -4,6 +4,7 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.health.ClusterVerdict;
+import dev.trivet.api.health.MappedConflicts;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
@@ -27,6 +28,7 @@ import dev.trivet.proto.api.RestoreRequest;
 import dev.trivet.proto.api.RestoreResponse;
 import dev.trivet.proto.api.TransferLeaderRequest;
 import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
@@ -42,6 +44,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
+import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
@@ -128,11 +131,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder();
     ClusterVerdict.Alarms alarms;
     List<String> blocked;
+    List<Finding> conflicts;
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
               Counter.SPACE_ALARMS.in(view) > 0, Counter.CORRUPT_ALARMS.in(view) > 0);
       blocked = journals.volumes(view).stream().map(volume -> visibleName(view, volume)).toList();
+      conflicts =
+          MappedConflicts.findings(VolumeQueries.volumes(view), each -> visibleName(view, each));
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
@@ -156,7 +162,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setFeatureLevel(featureLevel())
         .setSpace(space.space())
         .addAllMembers(members);
-    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked)).build();
+    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked, conflicts)).build();
   }
 
   private String visibleName(ReadView view, VolumeRecord volume) {

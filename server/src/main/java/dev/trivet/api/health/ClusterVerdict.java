@@ -67,10 +67,19 @@ public final class ClusterVerdict {
    */
   public static Verdict of(
       ClusterStatusResponse status, Alarms alarms, List<String> blockedVolumes) {
-    return new ClusterVerdict(status).decide(alarms, blockedVolumes);
+    return of(status, alarms, blockedVolumes, List.of());
   }
 
-  private Verdict decide(Alarms alarms, List<String> blockedVolumes) {
+  /** Also reports findings that do not follow from the status. */
+  public static Verdict of(
+      ClusterStatusResponse status,
+      Alarms alarms,
+      List<String> blockedVolumes,
+      List<Finding> others) {
+    return new ClusterVerdict(status).decide(alarms, blockedVolumes, others);
+  }
+
+  private Verdict decide(Alarms alarms, List<String> blockedVolumes, List<Finding> others) {
     Optional<Finding> outage = outage();
     if (outage.isPresent()) {
       // Nothing else is added: the login page shows this verdict to every visitor.
@@ -86,6 +95,7 @@ public final class ClusterVerdict {
     unreachableCopies(unready).ifPresent(findings::add);
     findings.addAll(unready);
     tooFewVoters().ifPresent(findings::add);
+    findings.addAll(others);
     Findings.ofMoves(status.getLayout()).ifPresent(findings::add);
     findings.addAll(Findings.ofSpace(status, alarms.isOutOfSpace()));
     findings.addAll(Findings.ofBackups(status.getBackup(), status.getClockMillis()));

@@ -8,6 +8,7 @@ import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RaiseFeatureLevel;
+import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Rows;
@@ -63,7 +64,7 @@ public final class FeatureLevel {
     if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
       return SHORT_LEASES;
     }
-    if (command.getCreateVolume().hasRoot()) {
+    if (command.getCreateVolume().hasRoot() || concernsMappedFiles(command)) {
       return LARGE_DATA;
     }
     if (usesSnapshots(command)) {
@@ -104,6 +105,17 @@ public final class FeatureLevel {
       case MUTATE_VOLUME -> requiredBy(command.getMutateVolume());
       case JOURNAL -> REPLICATED_JOURNAL;
       default -> 0;
+    };
+  }
+
+  private static boolean concernsMappedFiles(Command command) {
+    return switch (command.getKindCase()) {
+      case UPDATE_VOLUME -> command.getUpdateVolume().getDismissConflict();
+      case UPDATE_MOUNT ->
+          command.getUpdateMount().getMappedConflictInode() != 0
+              || command.getUpdateMount().getLocks().getRangesList().stream()
+                  .anyMatch(LockRange::getGuardsMemory);
+      default -> false;
     };
   }
 

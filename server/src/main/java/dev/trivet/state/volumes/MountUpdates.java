@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.MountUpdateResult;
@@ -40,6 +41,9 @@ public final class MountUpdates {
               ? MountUpdateResult.getDefaultInstance()
               : decideOnce(context, session, mounts, command);
       release(context, session, command.getReleasedList());
+      if (command.getMappedConflictInode() != 0 && !session.getIsReadOnly()) {
+        recordConflict(context, session, command.getMappedConflictInode());
+      }
       mounts.save();
       return Outcome.newBuilder().setMountUpdate(result).build();
     } catch (TrivetException rejection) {
@@ -55,6 +59,12 @@ public final class MountUpdates {
     }
     Mount.Builder mount = mounts.mount(command.getSessionId());
     mount.setAcknowledged(Math.max(mount.getAcknowledged(), command.getAcknowledged()));
+  }
+
+  private static void recordConflict(EntryContext context, SessionRecord session, long inode) {
+    VolumeRecord.Builder volume = VolumeQueries.volumeOf(context.rows(), session).toBuilder();
+    volume.getMappedConflictBuilder().setInode(inode).setReportedMillis(context.timeMillis());
+    var _ = VolumeCommands.write(context, volume.build());
   }
 
   private static void release(EntryContext context, SessionRecord session, List<Long> orphans) {

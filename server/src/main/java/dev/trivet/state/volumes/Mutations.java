@@ -12,6 +12,7 @@ import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.volumes.sharing.ChangeRecorder;
@@ -191,6 +192,9 @@ public final class Mutations {
       volume.finish();
       result.addAllUnfinishedInodes(volume.unfinished());
       if (recorder != null) {
+        if (FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA) {
+          recorder.recordWrites(command.getOperationsList());
+        }
         result.setOwnChange(recorder.finish(volume.touched()));
       }
       return Outcome.newBuilder().setMutate(result).build();

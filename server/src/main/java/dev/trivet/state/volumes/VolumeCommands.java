@@ -191,6 +191,9 @@ public final class VolumeCommands {
     if (command.hasShared()) {
       changed.setShared(command.getShared());
     }
+    if (command.getDismissConflict()) {
+      changed.clearMappedConflict();
+    }
     if (command.hasOwner()) {
       changed.setOwner(command.getOwner());
     }

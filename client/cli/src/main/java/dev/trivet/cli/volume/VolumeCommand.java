@@ -176,6 +176,13 @@ public final class VolumeCommand {
             .formatted(
                 volume.getSnapshots().getCount(),
                 SnapshotSchedules.format(volume.getSnapshotSchedule())));
+    if (volume.hasMappedConflict()) {
+      output.line(
+          "conflict: two mounts wrote the mapped file with inode %s at %s"
+              .formatted(
+                  Long.toUnsignedString(volume.getMappedConflict().getInode()),
+                  Instant.ofEpochMilli(volume.getMappedConflict().getReportedMillis())));
+    }
     if (!volume.getClonedFrom().isEmpty()) {
       output.line("clone of: " + volume.getClonedFrom());
     }
@@ -245,12 +252,21 @@ public final class VolumeCommand {
               names = "--shared",
               description =
                   "Allow several mounts at once, or with =false only one. Applies to later mounts.")
-          @Nullable Boolean isShared) {
-    if (quota == null && owner == null && durability == null && isShared == null) {
+          @Nullable Boolean isShared,
+      @Option(
+              names = "--dismiss-conflict",
+              description = "Clear the verdict's finding that two mounts wrote a mapped file.")
+          boolean dismissesConflict) {
+    if (quota == null
+        && owner == null
+        && durability == null
+        && isShared == null
+        && !dismissesConflict) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "nothing to change: give --quota, --owner, --durability or --shared");
+          "nothing to change: give --quota, --owner, --durability, --shared or --dismiss-conflict");
     }
-    UpdateVolume.Builder change = UpdateVolume.newBuilder().setName(name);
+    UpdateVolume.Builder change =
+        UpdateVolume.newBuilder().setName(name).setDismissConflict(dismissesConflict);
     if (quota != null) {
       change.setQuotaBytes(Quantities.size("--quota", quota, output::hint));
     }

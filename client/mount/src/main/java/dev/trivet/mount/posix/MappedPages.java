@@ -56,6 +56,15 @@ public final class MappedPages {
     };
   }
 
+  /** Waits for a limited time until the file system has the dirty pages that a file may have. */
+  public void fetch(long inode, LongFunction<@Nullable Attributes> attributes) {
+    Attributes file = files.contains(inode) ? attributes.apply(inode) : null;
+    if (file != null && file.getSizeBytes() > 0) {
+      var _ =
+          fetchAll().completeOnTimeout(false, READER_WAIT.toNanos(), TimeUnit.NANOSECONDS).join();
+    }
+  }
+
   /** Completes with whether all dirty pages have been written to the file system. */
   public CompletableFuture<Boolean> fetchAll() {
     KernelChannel connected = kernel;

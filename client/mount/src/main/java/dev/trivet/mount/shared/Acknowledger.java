@@ -91,6 +91,11 @@ final class Acknowledger {
     acknowledged = Math.max(acknowledged, position);
   }
 
+  /** Makes a conflict of {@link MappedWrites} a finding of the cluster's verdict. */
+  void reportConflict(long inode) {
+    var _ = call(MountUpdate.newBuilder().setMappedConflictInode(inode));
+  }
+
   /** Sends a request for locks or for a mode. */
   MountUpdateResult request(MountUpdate.Builder update) {
     numbering.lock();

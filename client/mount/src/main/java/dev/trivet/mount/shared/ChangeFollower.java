@@ -32,6 +32,7 @@ final class ChangeFollower {
   private final EntryLeases leases;
   private final KernelPages pages;
   private final FileTable files;
+  private final MappedWrites mapped;
 
   // Written under this object's monitor, which is notified.
   private volatile long applied;
@@ -48,12 +49,14 @@ final class ChangeFollower {
       SharedCache cache,
       EntryLeases leases,
       KernelPages pages,
-      FileTable files) {
+      FileTable files,
+      MappedWrites mapped) {
     this.session = session;
     this.cache = cache;
     this.leases = leases;
     this.pages = pages;
     this.files = files;
+    this.mapped = mapped;
   }
 
   /** The position of the last applied change. */
@@ -170,6 +173,9 @@ final class ChangeFollower {
     cache.apply(change);
     if (!change.getIsOwn()) {
       leases.revoke(change);
+      change
+          .getWrittenList()
+          .forEach(inode -> mapped.writtenElsewhere(inode, change.getPosition()));
       for (long inode : change.getInodesList()) {
         pages.changed(inode, () -> files.find(inode) != null);
       }

@@ -51,6 +51,9 @@ final class SharedFile extends BufferedFile {
   /** Whether this mount has created the file, and has committed nothing of it since. */
   volatile boolean isNew;
 
+  /** Whether the kernel has written back mapped pages of it. */
+  volatile boolean hasMappedWrites;
+
   /** The buffered change of attributes, and the one that was sealed with the layer. */
   private @Nullable SetAttributes attributes;
 

@@ -75,6 +75,7 @@ public final class SharedLocks {
   private final ChangeFollower follower;
   private final Acknowledger updates;
   private final FileData data;
+  private final SharedMemoryGuard memory;
   private final List<Stripe> stripes = Stream.generate(Stripe::new).limit(STRIPES).toList();
 
   /** By inode; the lists are never changed. */
@@ -92,11 +93,17 @@ public final class SharedLocks {
 
   private final Semaphore fileSlots = new Semaphore(MAX_FILES);
 
-  SharedLocks(Mode mode, ChangeFollower follower, Acknowledger updates, FileData data) {
+  SharedLocks(
+      Mode mode,
+      ChangeFollower follower,
+      Acknowledger updates,
+      FileData data,
+      SharedMemoryGuard memory) {
     this.mode = mode;
     this.follower = follower;
     this.updates = updates;
     this.data = data;
+    this.memory = memory;
   }
 
   /** Sets the test of whether requests, and so a last close, may be waiting in the kernel. */
@@ -218,23 +225,50 @@ public final class SharedLocks {
         () -> {
           List<HeldLock> before = locks(inode);
           if (localConflict(inode, wanted) != null
-              || !replace(inode, HeldLock.with(before, wanted), waits)) {
+              || !replace(inode, HeldLock.with(before, wanted), wanted, waits)) {
             return false;
           }
           // The caller's close may have come already, and found nothing to unlock.
           if (isAbandoned.getAsBoolean()) {
-            var _ = replace(inode, before, false);
+            var _ = replace(inode, before);
             return false;
           }
           return true;
         });
   }
 
+  /** Whether {@link #beforeDowngrade} must precede this lock. SQLite has a guard of its own. */
+  public boolean isDowngrade(long inode, HeldLock wanted) {
+    return SharedMemoryGuard.isDowngrade(locks(inode), wanted)
+        && !memory.contains(inode)
+        && !sqlite.hasConnection(List.of(wanted));
+  }
+
+  /** As {@link SharedMemoryGuard#beforeDowngrade}. */
+  public void beforeDowngrade(long inode, Runnable fetchPages) {
+    memory.beforeDowngrade(inode, fetchPages);
+  }
+
+  /** Guards a file that turns out to be shared memory. */
+  void pagesWrittenBack(long inode) {
+    if (memory.isNeeded(inode, locks(inode)) && !sqlite.hasConnection(locks(inode))) {
+      var _ = change(inode, () -> memory.isNeeded(inode, locks(inode)) && guard(inode));
+    }
+  }
+
+  /** Fails if another mount shares a lock already. {@link MappedWrites} reports what follows. */
+  private boolean guard(long inode) {
+    memory.add(inode);
+    if (!mode.isAlone() && send(update(inode, locks(inode))).hasConflict()) {
+      memory.remove(inode);
+    }
+    return memory.contains(inode);
+  }
+
   /** Gives up an owner's locks in a range. */
   public void unlock(long inode, long owner, LockRange range) {
     if (locks(inode).stream().anyMatch(lock -> lock.owner() == owner)) {
-      var _ =
-          change(inode, () -> replace(inode, HeldLock.without(locks(inode), owner, range), false));
+      var _ = change(inode, () -> replace(inode, HeldLock.without(locks(inode), owner, range)));
     }
   }
 
@@ -280,7 +314,7 @@ public final class SharedLocks {
   }
 
   private boolean rewrite(long inode, UnaryOperator<HeldLock> rule) {
-    return replace(inode, locks(inode).stream().map(rule).toList(), false);
+    return replace(inode, locks(inode).stream().map(rule).toList());
   }
 
   /** The last descriptor of a handle was closed. */
@@ -298,8 +332,7 @@ public final class SharedLocks {
       var _ =
           change(
               inode,
-              () ->
-                  replace(inode, locks(inode).stream().filter(condition.negate()).toList(), false));
+              () -> replace(inode, locks(inode).stream().filter(condition.negate()).toList()));
     }
   }
 
@@ -311,6 +344,7 @@ public final class SharedLocks {
   public List<SavedLock> save() {
     return held.entrySet().stream()
         .flatMap(file -> file.getValue().stream().map(lock -> lock.save(file.getKey())))
+        .map(lock -> lock.toBuilder().setGuardsMemory(memory.contains(lock.getInode())).build())
         .toList();
   }
 
@@ -323,6 +357,7 @@ public final class SharedLocks {
                     SavedLock::getInode, Collectors.mapping(HeldLock::of, Collectors.toList()))));
     fileSlots.acquireUninterruptibly(held.size());
     held.keySet().forEach(marks::closed);
+    saved.stream().filter(SavedLock::getGuardsMemory).forEach(lock -> memory.add(lock.getInode()));
   }
 
   /** Stores all locks on the cluster, before a mount that was alone shares the volume. */
@@ -343,8 +378,17 @@ public final class SharedLocks {
         });
   }
 
-  /** Returns false if another mount holds a conflicting lock. */
-  private boolean replace(long inode, List<HeldLock> after, boolean waits) {
+  private boolean replace(long inode, List<HeldLock> after) {
+    return replace(inode, after, null, false);
+  }
+
+  /**
+   * Returns false if another mount holds a conflicting lock.
+   *
+   * @param wanted the lock that is being taken, if any
+   */
+  private boolean replace(
+      long inode, List<HeldLock> after, @Nullable HeldLock wanted, boolean waits) {
     List<HeldLock> before = locks(inode);
     LockUpdate.Builder update = update(inode, after).setWaits(waits);
     boolean isNewFile = before.isEmpty() && !after.isEmpty();
@@ -352,14 +396,20 @@ public final class SharedLocks {
       throw new ErrnoException(Errno.ENOLCK);
     }
     boolean givesUp = !after.containsAll(before);
-    if (!mode.isAlone() && !replaceOnCluster(update, update(inode, before), givesUp)) {
+    LockRange conflict =
+        mode.isAlone() ? null : replaceOnCluster(update, update(inode, before), givesUp);
+    if (conflict != null) {
       fileSlots.release(isNewFile ? 1 : 0);
+      if (wanted != null) {
+        memory.conflicted(inode, wanted, new HeldLock(0, 0, 0, conflict), waits);
+      }
       return false;
     }
     if (!after.isEmpty()) {
       held.put(inode, after);
     } else if (held.remove(inode) != null) {
       fileSlots.release();
+      memory.remove(inode);
       marks.remove(inode);
     }
     if (givesUp) {
@@ -369,23 +419,24 @@ public final class SharedLocks {
     return true;
   }
 
-  private boolean replaceOnCluster(
+  /** Returns another mount's conflicting lock, or null after a success. */
+  private @Nullable LockRange replaceOnCluster(
       LockUpdate.Builder after, LockUpdate.Builder before, boolean givesUp) {
     if (Set.copyOf(after.getRangesList()).equals(Set.copyOf(before.getRangesList()))) {
-      return true;
+      return null;
     }
     if (givesUp) {
       flushQuietly();
     }
     MountUpdateResult result = send(after);
     if (result.hasConflict()) {
-      return false;
+      return result.getConflict();
     }
     if (result.getWasAwaited()) {
       stripe(after.getInode()).yieldsUntilNanos = System.nanoTime() + YIELD.toNanos();
     }
     follower.advanceTo(result.getPosition());
-    return true;
+    return null;
   }
 
   /** A lock must end even if the data cannot be stored; fsync or close reports that. */
@@ -411,7 +462,7 @@ public final class SharedLocks {
   }
 
   private LockUpdate.Builder update(long inode, List<HeldLock> locks) {
-    Stream<LockRange> ranges = locks.stream().map(HeldLock::range);
+    Stream<LockRange> ranges = locks.stream().map(lock -> memory.published(inode, lock.range()));
     if (sqlite.hasConnection(locks)) {
       // First, so that F_GETLK on another mount reports it.
       ranges = Stream.concat(Stream.of(SqliteGuard.EXCLUSIVE), ranges);

@@ -64,6 +64,7 @@ public final class SharedMount implements FileSystemSource {
   private final EntryLeases leases;
   private final FileTable files;
   private final KernelPages pages;
+  private final MappedWrites mapped;
   private final ChangeFollower follower;
   private final Acknowledger acknowledger;
   private final Committer committer;
@@ -85,14 +86,16 @@ public final class SharedMount implements FileSystemSource {
     pages = new KernelPages(inode -> isAlone() || files.find(inode) != null);
     cache = new SharedCache(settings.cacheBytes());
     leases = new EntryLeases(cache);
-    follower = new ChangeFollower(session, cache, leases, pages, files);
+    mapped = new MappedWrites(files, pages);
+    follower = new ChangeFollower(session, cache, leases, pages, files, mapped);
     acknowledger = new Acknowledger(session, follower, leases, files);
     committer = new Committer(session, follower, files, settings.clock());
     MetadataReader metadata = new MetadataReader(session, cache, follower);
     shared =
         new SharedFileSystem(
             new SharedFileSystem.Parts(session, follower, leases, files, metadata, committer));
-    locks = new SharedLocks(new LockMode(), follower, acknowledger, shared.data());
+    SharedMemoryGuard memory = new SharedMemoryGuard(session::featureLevel);
+    locks = new SharedLocks(new LockMode(), follower, acknowledger, shared.data(), memory);
   }
 
   /**
@@ -263,6 +266,41 @@ public final class SharedMount implements FileSystemSource {
     return pages;
   }
 
+  /**
+   * Mapped pages of a file were accepted. May block.
+   *
+   * @param handle the number from {@link KernelPages#nextHandle}
+   */
+  public void pagesWrittenBack(long inode, long handle) {
+    mapped.writtenBack(inode, handle);
+    reportConflict();
+    locks.pagesWrittenBack(inode);
+  }
+
+  private void reportConflict() {
+    long inode = mapped.takeConflict();
+    if (inode != 0) {
+      acknowledger.reportConflict(inode);
+    }
+  }
+
+  /** As {@link KernelPages#awaitCurrent(long)}, before a process gets a lock. */
+  public void refreshPages(long inode) throws InterruptedException {
+    long position = follower.applied();
+    pages.awaitCurrent(inode);
+    mapped.refreshed(position);
+  }
+
+  /** As {@link #refreshPages}, but returns false instead of waiting. */
+  public boolean tryRefreshPages(long inode) {
+    long position = follower.applied();
+    boolean isCurrent = pages.isCurrent(inode);
+    if (isCurrent) {
+      mapped.refreshed(position);
+    }
+    return isCurrent;
+  }
+
   public SharedLocks locks() {
     return locks;
   }
@@ -289,6 +327,7 @@ public final class SharedMount implements FileSystemSource {
       Thread.sleep(FileData.WRITE_BACK_DELAY);
       // A switch flushes the same files, and finds none while the mount is alone.
       shared.data().flushDue();
+      reportConflict();
       cache.trim();
       leases.removeExpired();
     }

@@ -3,6 +3,7 @@ package dev.trivet.state.volumes.sharing;
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.OwnChange;
 import dev.trivet.proto.sharing.VolumeChange;
@@ -33,6 +34,25 @@ public final class ChangeRecorder {
   /** As {@link PrivateInodes#allocate}. */
   public long privateNumber(MakeNode node, IntToLongFunction reserve) {
     return PrivateInodes.allocate(mounts, sessionId, node, reserve);
+  }
+
+  /** Lists the files whose bytes these operations replace. Only from feature level 7 on. */
+  public void recordWrites(List<Operation> operations) {
+    operations.stream()
+        .mapToLong(ChangeRecorder::writtenInode)
+        .filter(inode -> inode != 0)
+        .distinct()
+        .forEach(change::addWritten);
+  }
+
+  private static long writtenInode(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case WRITE -> operation.getWrite().getInode();
+      case PUNCH_HOLE -> operation.getPunchHole().getInode();
+      case COPY_RANGE -> operation.getCopyRange().getTargetInode();
+      case ALLOCATE -> operation.getAllocate().getZero() ? operation.getAllocate().getInode() : 0;
+      default -> 0;
+    };
   }
 
   public void removed(long inode) {
