@@ -4,6 +4,9 @@ import static dev.trivet.console.ConsoleUser.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.proto.api.GetAttributesRequest;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
@@ -62,8 +65,18 @@ final class ConsoleVolumesIT {
     user.checksLayout("volume-create");
     assertThat(volumeNames()).doesNotContain("uploads");
     user.fill("Quota", "10g");
+    user.fill("UID", " 1000 ");
+    user.fill("Mode", "rwx");
+    user.click("Create");
+    user.sees("Mode: enter an octal number");
+    user.fill("Mode", "2770");
     user.submit("Create");
 
+    GetAttributesRequest top =
+        GetAttributesRequest.newBuilder().setVolume("uploads").setInode(1).build();
+    assertThat(VolumesGrpc.newBlockingStub(root.channel()).getAttributes(top).getAttributes())
+        .extracting(Attributes::getUid, Attributes::getGid, Attributes::getMode)
+        .containsExactly(1000, 0, 042770);
     VolumeRecord created = root.volumes().get("uploads");
     assertThat(created.getQuotaBytes()).isEqualTo(10L << 30);
     assertThat(created.getShared()).isTrue();

@@ -22,6 +22,8 @@ import dev.trivet.mount.kernel.BindMounts;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.resume.ResumeFile;
 import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.proto.api.GetAttributesRequest;
+import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.csi.CreateVolumeRequest;
 import dev.trivet.proto.csi.IdentityGrpc;
 import dev.trivet.proto.csi.NoFields;
@@ -32,6 +34,7 @@ import dev.trivet.proto.csi.Volume;
 import dev.trivet.proto.csi.VolumeCapability;
 import dev.trivet.proto.csi.VolumeCapability.AccessMode.Mode;
 import dev.trivet.proto.csi.VolumeUsage;
+import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.VolumeRecord;
 import io.grpc.Status;
@@ -118,6 +121,21 @@ final class CsiDriverIT {
             .isEqualTo(NAME);
         assertThat(found.node.nodeGetInfo(NOTHING).getNodeId()).isEqualTo("a");
       }
+    }
+  }
+
+  @Test
+  void parametersSetTheRootDirectoryOfANewVolumeButNotOfAClone() {
+    csi.create(volume("owned", ONCE).putParameters("uid", "7").putParameters("mode", "0770"));
+    csi.create(copyOf("owned", "owned-copy").putParameters("uid", "8"));
+
+    for (String name : List.of("owned-copy", "owned")) {
+      GetAttributesRequest top =
+          GetAttributesRequest.newBuilder().setVolume(name).setInode(1).build();
+      assertThat(VolumesGrpc.newBlockingStub(client.channel()).getAttributes(top).getAttributes())
+          .extracting(Attributes::getUid, Attributes::getMode)
+          .containsExactly(7, 040770);
+      csi.delete(name);
     }
   }
 

@@ -106,6 +106,13 @@ abstract class KernelMounts {
     return output;
   }
 
+  /** Whether the running kernel has at least this version. */
+  static boolean hasLinux(int major, int minor) {
+    String[] parts = System.getProperty("os.version").split("\\D+", 3);
+    int running = Integer.parseInt(parts[0]);
+    return running > major || (running == major && Integer.parseInt(parts[1]) >= minor);
+  }
+
   /** Lets a program go on that waits in {@code input()}. */
   static void proceed(Process program) throws IOException {
     program.getOutputStream().write('\n');

@@ -13,9 +13,12 @@ import dev.trivet.local.NodeProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.node.recovery.Recovery;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalOperations;
 import java.io.ByteArrayOutputStream;
@@ -25,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -165,6 +169,30 @@ final class ReplicatedJournalIT {
 
       mount.state.changes().drain();
       assertThat(mount.content("log")).isEqualTo(log.content());
+    }
+  }
+
+  @Test
+  void aReplayKeepsBirthTimesAndWhiteouts() {
+    Map<String, Attributes> before;
+    try (TestMount mount = create("whiteout")) {
+      Log log = new Log(mount, "log");
+      log.appendToJournal();
+      mount.make(TestMount.ROOT, "a", Modes.REGULAR);
+      Rename.Builder rename =
+          Rename.newBuilder().setOldParent(TestMount.ROOT).setNewParent(TestMount.ROOT);
+      rename.setOldName(TestMount.name("a")).setNewName(TestMount.name("b"));
+      MakeNode.Builder whiteout = MakeNode.newBuilder().setMode(Modes.CHARACTER_DEVICE);
+      whiteout.setParent(TestMount.ROOT).setName(rename.getOldName());
+      mount.state.names().rename(rename.build(), whiteout.build());
+      log.append();
+      before = mount.tree().headMap("/log");
+      mount.crash();
+    }
+
+    try (TestMount next = mount("whiteout")) {
+      assertThat(next.tree()).containsAllEntriesOf(before).containsKeys("/a", "/b");
+      assertThat(before.values()).allMatch(file -> file.getBirthTimeNanos() > 0);
     }
   }
 

@@ -19,6 +19,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -193,8 +194,9 @@ final class SharedVolumeIT {
   @Test
   void theCommandLineSetsTheOptionAndListsAllHolders() throws Exception {
     volume = "by-cli";
-    trivet("create", volume, "--shared");
-    mount("host-1");
+    trivet("create", volume, "--shared", "--uid=7", "--gid=8", "--mode=1770");
+    assertThat(Files.readAttributes(mount("host-1"), "unix:uid,gid,mode"))
+        .isEqualTo(Map.of("uid", 7, "gid", 8, "mode", 041770));
     mount("host-2");
 
     assertThat(trivet("ls")).contains("host-1,host-2");

@@ -18,6 +18,7 @@ public enum ForeignProgram {
   CHROMIUM("chromium", "chromium"),
   CURL("curl", "curl"),
   DOCKER_REGISTRY("docker-registry", "docker-registry"),
+  DOVECOT_IMAP("/usr/lib/dovecot/imap", "dovecot-imapd"),
   ETCD("etcd", "etcd-server"),
   ETCDCTL("etcdctl", "etcd-client"),
   FIO("fio", "fio"),

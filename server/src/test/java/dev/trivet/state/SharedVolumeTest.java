@@ -87,6 +87,34 @@ final class SharedVolumeTest {
   }
 
   @Test
+  void theFeedNamesWrittenFilesFromLevelSevenOn() {
+    Operation write = FileMachine.write(FILE, List.of(FileMachine.inline(0, new byte[1])));
+
+    mutate(1, write.toBuilder());
+    apply(FeatureLevel.raiseTo(FeatureLevel.LARGE_DATA).toBuilder());
+    mutate(1, write.toBuilder());
+
+    assertThat(feed(2).getChanges(1).getWrittenList()).isEmpty();
+    assertThat(feed(2).getChanges(2).getWrittenList()).containsExactly(FILE);
+  }
+
+  @Test
+  void theFieldsForMappedFilesNeedLevelSeven() {
+    List<Command.Builder> commands =
+        List.of(
+            Command.newBuilder().setUpdateMount(numbered().setMappedConflictInode(FILE)),
+            Command.newBuilder()
+                .setUpdateMount(
+                    numbered().setLocks(locks(LockRange.newBuilder().setGuardsMemory(true)))),
+            Command.newBuilder()
+                .setUpdateVolume(UpdateVolume.newBuilder().setDismissConflict(true)));
+
+    assertThat(commands)
+        .map(command -> FeatureLevel.requiredBy(command.build()))
+        .containsOnly(FeatureLevel.LARGE_DATA);
+  }
+
+  @Test
   void aChangeStaysInTheFeedUntilEveryMountHasAcknowledgedIt() {
     VolumeChange change = feed(2).getChanges(0);
     assertThat(change.getInodesList()).containsExactly(1L, FILE);
