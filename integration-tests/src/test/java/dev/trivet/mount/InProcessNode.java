@@ -43,9 +43,13 @@ final class InProcessNode implements AutoCloseable {
   private final AtomicInteger volumes = new AtomicInteger();
 
   InProcessNode() throws IOException {
+    this(FeatureLevel.HIGHEST);
+  }
+
+  InProcessNode(int featureLevel) throws IOException {
     cluster = new ApiCluster(List.of(TokenKind.SIMPLE));
     node = cluster.leader();
-    var _ = node.replica.propose(FeatureLevel.raiseTo(FeatureLevel.HIGHEST)).join();
+    var _ = node.replica.propose(FeatureLevel.raiseTo(featureLevel)).join();
     InstantSource clock = InstantSource.system();
     sweeper = new Sweeper(node.local, node.store, node.replica, clock);
     sweeper.start();
