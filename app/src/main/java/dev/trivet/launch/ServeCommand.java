@@ -153,7 +153,9 @@ final class ServeCommand implements Callable<Integer> {
       names = "--disk-reserve",
       paramLabel = "BYTES",
       defaultValue = "256m",
-      description = "Free disk space below which writes are rejected (default: ${DEFAULT-VALUE}).")
+      description =
+          "Free disk space below which writes are rejected: a size, or a share of the disk such as"
+              + " 20%% (default: ${DEFAULT-VALUE}).")
   private String reserve = "";
 
   @Option(
@@ -408,7 +410,7 @@ final class ServeCommand implements Callable<Integer> {
               maxOperations),
           new SpaceLimits(
               Quantities.size("--quota", quota, System.err::println),
-              Quantities.size("--disk-reserve", reserve, System.err::println)),
+              DiskReserve.bytes(reserve, data, System.err::println)),
           tls.read(),
           TokenKind.parse(authToken),
           metricNameLimit,
