@@ -27,6 +27,7 @@ import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.log.Workload;
+import dev.trivet.proto.volumes.VolumeClaim;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.Trash;
@@ -72,6 +73,30 @@ final class FeatureLevelTest {
     assertThat(remove("v").hasDone()).isTrue();
     assertThat(read(Trash::volumes)).isEmpty();
     assertThat(format()).isEqualTo(3);
+  }
+
+  @Test
+  void aClaimNeedsLevelSevenAndStaysWithItsVolumeButNotWithAClone() {
+    VolumeClaim claim = VolumeClaim.newBuilder().setNamespace("shop").setName("data").build();
+    raise(FeatureLevel.LAYOUT);
+    create("v");
+    assertThat(error(claim("v", claim))).isEqualTo("UPGRADE_NOT_FINALIZED");
+
+    raise(FeatureLevel.LARGE_DATA);
+    claim("v", claim);
+    Outcome clone =
+        apply(
+            Command.newBuilder()
+                .setCreateVolume(CreateVolume.newBuilder().setName("copy").setFrom("v")));
+
+    assertThat(error(claim("v", claim.toBuilder().setName("a\nb").build())))
+        .isEqualTo("INVALID_ARGUMENT");
+    assertThat(error(claim("v", claim.toBuilder().setDriver("x".repeat(1024)).build())))
+        .isEqualTo("INVALID_ARGUMENT");
+    assertThat(clone.getVolume())
+        .returns("copy", VolumeRecord::getName)
+        .returns(false, VolumeRecord::hasClaim);
+    assertThat(remove("v").getVolume().getClaim()).isEqualTo(claim);
   }
 
   @Test
@@ -210,6 +235,12 @@ final class FeatureLevelTest {
 
   private Outcome remove(String name) {
     return apply(Command.newBuilder().setDeleteVolume(DeleteVolume.newBuilder().setName(name)));
+  }
+
+  private Outcome claim(String name, VolumeClaim claim) {
+    return apply(
+        Command.newBuilder()
+            .setUpdateVolume(UpdateVolume.newBuilder().setName(name).setClaim(claim)));
   }
 
   private Outcome quota(String name, long bytes) {

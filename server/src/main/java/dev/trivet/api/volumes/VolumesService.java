@@ -126,6 +126,9 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setFrom(request.getFrom())
             .setShared(request.getShared())
             .setIfAbsent(request.getIfAbsent());
+    if (request.hasClaim() && featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA) {
+      create.setClaim(request.getClaim());
+    }
     if (request.hasSnapshotSchedule()) {
       create.setSnapshotSchedule(request.getSnapshotSchedule());
     }

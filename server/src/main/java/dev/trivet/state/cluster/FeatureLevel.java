@@ -67,6 +67,9 @@ public final class FeatureLevel {
     if (command.getCreateVolume().hasRoot() || concernsMappedFiles(command)) {
       return LARGE_DATA;
     }
+    if (command.getCreateVolume().hasClaim() || command.getUpdateVolume().hasClaim()) {
+      return LARGE_DATA;
+    }
     if (usesSnapshots(command)) {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }

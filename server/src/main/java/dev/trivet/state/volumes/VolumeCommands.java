@@ -58,6 +58,9 @@ public final class VolumeCommands {
     if (unusable == null) {
       unusable = SnapshotSchedules.refuse(command.getSnapshotSchedule());
     }
+    if (unusable == null && command.hasClaim()) {
+      unusable = Claims.refuse(command.getClaim());
+    }
     if (unusable != null) {
       return unusable;
     }
@@ -72,6 +75,9 @@ public final class VolumeCommands {
             .setOwner(owner)
             .setDurability(durability(context, command))
             .build();
+    if (command.hasClaim()) {
+      volume = volume.toBuilder().setClaim(command.getClaim()).build();
+    }
     if (command.hasDriverMountOptions()) {
       volume = volume.toBuilder().setDriverMountOptions(command.getDriverMountOptions()).build();
     }
@@ -153,8 +159,8 @@ public final class VolumeCommands {
   }
 
   /**
-   * Changes quota, owner, durability or snapshot schedule, also while the volume is mounted. The
-   * outcome is the volume.
+   * Changes quota, owner, claim, durability or snapshot schedule, also while the volume is mounted.
+   * The outcome is the volume.
    */
   public static Outcome updateVolume(EntryContext context, UpdateVolume command) {
     VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getName());
@@ -162,6 +168,9 @@ public final class VolumeCommands {
       return notFound(command.getName());
     }
     Outcome invalid = SnapshotSchedules.refuse(command.getSnapshotSchedule());
+    if (invalid == null && command.hasClaim()) {
+      invalid = Claims.refuse(command.getClaim());
+    }
     if (invalid != null) {
       return invalid;
     }
@@ -193,6 +202,9 @@ public final class VolumeCommands {
     }
     if (command.getDismissConflict()) {
       changed.clearMappedConflict();
+    }
+    if (command.hasClaim()) {
+      changed.setClaim(command.getClaim());
     }
     if (command.hasOwner()) {
       changed.setOwner(command.getOwner());

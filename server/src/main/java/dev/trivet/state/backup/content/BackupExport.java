@@ -93,12 +93,13 @@ public final class BackupExport {
 
   private void volumes() {
     for (VolumeRecord volume : VolumeQueries.volumes(rows)) {
-      begin(
+      Section.Builder section =
           Section.newBuilder()
               .setKind(Section.Kind.VOLUME)
               .setName(volume.getName())
               .setVolumeId(volume.getId())
-              .setSizeBytes(volume.getUsedBytes()));
+              .setSizeBytes(volume.getUsedBytes());
+      begin(volume.hasClaim() ? section.setClaim(volume.getClaim()) : section);
       SavedVolumes.write(rows, volume, chunks);
     }
   }
