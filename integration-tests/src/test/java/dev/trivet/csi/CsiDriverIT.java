@@ -223,6 +223,31 @@ final class CsiDriverIT {
   }
 
   @Test
+  void aTargetThatTheDriverCannotSeeNamesTheValueToSet() {
+    csi.create(volume("unseen", ONCE));
+    Path kubelet = directory.resolve("snap/kubelet");
+    Path target = kubelet.resolve("pods/uid/volumes/kubernetes.io~csi/data/mount");
+
+    fails(
+        INVALID_ARGUMENT,
+        "(--kubelet-dir) to " + kubelet,
+        () -> csi.publish("unseen", target, ONCE));
+
+    assertThat(kubelet).doesNotExist();
+  }
+
+  @Test
+  void aDriverWithAnotherKubeletDirectoryDoesNotTakeOver() throws IOException {
+    csi.create(volume("held", ONCE));
+    csi.publish("held", target("pod"), ONCE);
+    DriverPaths elsewhere =
+        CsiSettings.corePaths(settings("a").stateDirectory(), directory.resolve("elsewhere"));
+
+    assertThatThrownBy(new TakeoverCheck(client, elsewhere, "a, CSI driver")::run)
+        .hasMessageContaining("held is mounted below another --kubelet-dir");
+  }
+
+  @Test
   void aVolumeIsReleasedWithItsLastTargetHoweverOftenItWasPublished() throws IOException {
     csi.create(volume("counted", ONCE));
     List<Path> targets = List.of(target("first"), target("second pod"));

@@ -4,6 +4,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.csi.controller.ControllerSettings;
 import dev.trivet.csi.controller.KubernetesController;
 import dev.trivet.csi.kubernetes.Reconcilers;
+import dev.trivet.csi.pods.DeletedPods;
 import dev.trivet.csi.services.ControllerService;
 import dev.trivet.csi.services.IdentityService;
 import dev.trivet.csi.services.NodeService;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The running CSI driver: sockets, mounts and, optionally, the controller. Closed once. */
@@ -70,8 +72,28 @@ public final class CsiDriver implements AutoCloseable {
     return start(settings, client, takesOver, WAIT);
   }
 
+  /** The same for a driver that can ask Kubernetes whether the pods on a volume still exist. */
+  public static @Nullable CsiDriver start(
+      CsiSettings settings,
+      TrivetClient client,
+      @Nullable ControllerSettings kubernetes,
+      boolean takesOver)
+      throws IOException {
+    return start(settings, client, kubernetes, takesOver, WAIT);
+  }
+
   static @Nullable CsiDriver start(
       CsiSettings settings, TrivetClient client, boolean takesOver, Duration wait)
+      throws IOException {
+    return start(settings, client, null, takesOver, wait);
+  }
+
+  private static @Nullable CsiDriver start(
+      CsiSettings settings,
+      TrivetClient client,
+      @Nullable ControllerSettings kubernetes,
+      boolean takesOver,
+      Duration wait)
       throws IOException {
     Path root = Files.createDirectories(settings.mounts()).toRealPath();
     Path lockFile = Files.createDirectories(settings.stateDirectory()).resolve("start.lock");
@@ -82,11 +104,13 @@ public final class CsiDriver implements AutoCloseable {
       if (!takesOver && UnixHttpClient.isServed(settings.controlSocket())) {
         return null;
       }
-      ControlSocket.takeOver(settings.controlSocket(), client);
       DriverPaths paths = CsiSettings.corePaths(settings.stateDirectory(), root);
-      DriverCore core = DriverCore.start(paths, client, settings.nodeId() + ", CSI driver", wait);
-      CsiDriver driver =
-          new CsiDriver(settings, client, core, new Targets(core, root, wait.plus(LAST_ATTEMPT)));
+      String holder = settings.nodeId() + ", CSI driver";
+      ControlSocket.takeOver(settings.controlSocket(), client, new TakeoverCheck(client, paths, holder));
+      DriverCore core = DriverCore.start(paths, client, holder, wait);
+      Targets targets =
+          new Targets(core, root, wait.plus(LAST_ATTEMPT), podCheck(settings, kubernetes));
+      CsiDriver driver = new CsiDriver(settings, client, core, targets);
       try {
         driver.serve();
       } catch (IOException | RuntimeException e) {
@@ -95,6 +119,15 @@ public final class CsiDriver implements AutoCloseable {
       }
       return driver;
     }
+  }
+
+  private static Consumer<List<Path>> podCheck(
+      CsiSettings settings, @Nullable ControllerSettings kubernetes) {
+    if (kubernetes == null) {
+      return _ -> {};
+    }
+    DeletedPods deleted = new DeletedPods(kubernetes.api(), settings.nodeId());
+    return targets -> deleted.requireNone(PodTargets.podUids(targets.stream()));
   }
 
   private synchronized void serve() throws IOException {

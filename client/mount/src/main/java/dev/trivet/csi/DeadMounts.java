@@ -8,32 +8,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
-import java.util.stream.Collectors;
 
-/**
- * Finds the pods whose mounts are dead. Kubelet's target paths have the form {@code
- * pods/UID/volumes/kubernetes.io~csi/NAME/mount}.
- */
+/** Finds the pods whose mounts are dead. */
 record DeadMounts(String driverName, Targets targets) {
   Set<String> podUids() {
     try {
-      return targets.notServed(DeadMounts::isOfPod).stream()
-          .filter(this::isOfThisDriver)
-          .map(target -> nameFromEnd(target, 5))
-          .collect(Collectors.toSet());
+      return PodTargets.podUids(
+          targets.notServed(PodTargets::isOfPod).stream().filter(this::isOfThisDriver));
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception("failed to read the mount table: " + e, e);
     }
-  }
-
-  private static boolean isOfPod(Path target) {
-    return target.getNameCount() >= 5
-        && target.endsWith("mount")
-        && nameFromEnd(target, 3).equals("kubernetes.io~csi");
-  }
-
-  private static String nameFromEnd(Path path, int position) {
-    return path.getName(path.getNameCount() - position).toString();
   }
 
   /** A second installation on the same server has mounts that this one does not serve either. */

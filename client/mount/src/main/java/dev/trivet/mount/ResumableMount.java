@@ -55,7 +55,8 @@ public final class ResumableMount {
    * @param state a directory for the mount's state, which only root may reach
    */
   public record Place(Path mountpoint, Path state) {
-    private Path file() {
+    /** The path of its {@link ResumeFile}. */
+    public Path file() {
       return state.resolve("mount");
     }
 

@@ -21,8 +21,8 @@ public final class ControlSocket implements AutoCloseable {
   }
 
   /** As the other, and lends that driver the client's credentials to commit its changes with. */
-  public static void takeOver(Path path, TrivetClient client) {
-    Predecessor.displace(path, true, client);
+  public static void takeOver(Path path, TrivetClient client, Runnable check) {
+    Predecessor.displace(path, true, client, check);
   }
 
   /**

@@ -36,6 +36,11 @@ final class Predecessor {
    * @throws TrivetException INVALID_ARGUMENT if a driver serves it that is not to be replaced
    */
   static void displace(Path socket, boolean takesOver, TrivetClient client) {
+    displace(socket, takesOver, client, client.volumes()::list);
+  }
+
+  /** The same with another check of this driver's settings, which throws if they are wrong. */
+  static void displace(Path socket, boolean takesOver, TrivetClient client, Runnable check) {
     displace(
         socket,
         takesOver,
@@ -43,7 +48,7 @@ final class Predecessor {
           // With this password, the running driver does not even pause when it becomes the valid
           // one.
           var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, false));
-          var _ = client.volumes().list();
+          check.run();
           var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, true));
         });
   }

@@ -227,6 +227,43 @@ final class StorageControllerIT {
     assertThat(volume(claim).getClonedFrom()).isEqualTo(source + "@monday");
   }
 
+  @Test
+  void aVolumeRecordsEnoughToRecreateItsPersistentVolume() {
+    ClaimRecorder recorder = new ClaimRecorder(api, DRIVER, client.volumes());
+    patch(CLASSES + "/trivet", "{mountOptions:[noexec]}");
+    ApiObject claim = bound("data", "{accessModes:[ReadWriteOncePod]}");
+    assertThat(volume(claim).getClaim().getName()).isEqualTo("data");
+    step(recorder, volumePath(claim));
+    patch(path(claim), "{spec:{resources:{requests:{storage:2Mi}}}}");
+    step(resizer, path(claim));
+
+    step(recorder, volumePath(claim));
+
+    assertThat(recorder.isNeeded(get(volumePath(claim)))).isFalse();
+    List<ApiObject> items =
+        ApiObject.parse(ClaimManifests.json(List.of(volume(claim)), true)).objects("items");
+    ApiObject unbound =
+        patch(volumePath(claim), "{spec:{claimRef:{uid:null,kind:null,apiVersion:null}}}");
+    assertThat(items.getFirst().object("spec")).isEqualTo(unbound.object("spec"));
+    assertThat(path(items.getLast())).isEqualTo(path(claim));
+    assertThat(items.getLast().text("spec", "volumeName")).isEqualTo(name(claim));
+  }
+
+  @Test
+  void aRetainedVolumeIsToldApartFromItsSuccessor() {
+    ApiObject first = bound("data", "{}");
+    api.delete(path(first), Map.of());
+    patch(
+        volumePath(first), "{spec:{persistentVolumeReclaimPolicy:Retain},status:{phase:Released}}");
+    ApiObject second = bound("data", "{}");
+
+    step(new ClaimRecorder(api, DRIVER, client.volumes()), volumePath(first));
+
+    assertThat(volume(first).getClaim().getIsReleased()).isTrue();
+    assertThatThrownBy(() -> ClaimManifests.json(List.of(volume(first), volume(second)), true))
+        .hasMessageContaining("both have the claim shop/data");
+  }
+
   /** Creates a claim for 1 MiB, with changes to its spec. */
   private ApiObject claim(String name, String spec) {
     String json =

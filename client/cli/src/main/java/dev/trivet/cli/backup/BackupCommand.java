@@ -9,6 +9,7 @@ import dev.trivet.backup.repository.Verifier;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.ClaimColumn;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
@@ -271,6 +272,7 @@ public final class BackupCommand {
           section.getName(),
           ProgressBar.size(section.getSizeBytes()));
     }
+    ClaimColumn.addTo(table, listing.getSectionsList().stream().map(Section::getClaim).toList());
     table.print(output);
   }
 

@@ -1,15 +1,16 @@
 package dev.trivet.cli.output;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Rows of text in aligned columns, two spaces apart. */
 public final class Table {
   private final List<List<String>> rows = new ArrayList<>();
-  private final int[] widths;
+  private int[] widths;
 
   public Table(String... titles) {
-    rows.add(List.of(titles));
+    rows.add(new ArrayList<>(List.of(titles)));
     widths = new int[titles.length];
   }
 
@@ -29,6 +30,15 @@ public final class Table {
   public void flush(Output output) {
     print(output);
     rows.clear();
+  }
+
+  /** Appends a column, with one cell for each row. */
+  void column(String title, List<String> cells) {
+    rows.getFirst().add(title);
+    for (int row = 1; row < rows.size(); row++) {
+      rows.get(row).add(cells.get(row - 1));
+    }
+    widths = Arrays.copyOf(widths, widths.length + 1);
   }
 
   public void print(Output output) {

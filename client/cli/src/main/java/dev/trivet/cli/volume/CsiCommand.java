@@ -92,7 +92,7 @@ public final class CsiCommand implements Callable<Integer> {
             : ControllerSettings.ofPod(controller == ControllerScope.ALL, !skipsFailover);
     CountDownLatch closed = new CountDownLatch(1);
     try (TrivetClient client = connection.connect();
-        CsiDriver driver = CsiDriver.start(settings, client, !isStandby)) {
+        CsiDriver driver = CsiDriver.start(settings, client, kubernetes, !isStandby)) {
       if (driver == null) {
         return REPLACED;
       }

@@ -2,6 +2,7 @@ package dev.trivet.cli.volume;
 
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
+import dev.trivet.cli.output.ClaimColumn;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.Durabilities;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Parameters;
       VolumeRollbackCommand.class,
       VolumeExportCommand.class,
       VolumeImportCommand.class,
+      VolumeManifestsCommand.class,
       VolumeCloseJournalCommand.class
     },
     synopsisSubcommandLabel = "COMMAND")
@@ -129,6 +131,7 @@ public final class VolumeCommand {
             volume.getDeadBytes(),
             host(volume));
       }
+      ClaimColumn.addTo(table, volumes.stream().map(VolumeRecord::getClaim).toList());
       table.print(output);
       return 0;
     }
@@ -183,6 +186,9 @@ public final class VolumeCommand {
                   Long.toUnsignedString(volume.getMappedConflict().getInode()),
                   Instant.ofEpochMilli(volume.getMappedConflict().getReportedMillis())));
     }
+    if (volume.hasClaim()) {
+      output.line("claim:    " + ClaimColumn.text(volume.getClaim()));
+    }
     if (!volume.getClonedFrom().isEmpty()) {
       output.line("clone of: " + volume.getClonedFrom());
     }
@@ -221,6 +227,7 @@ public final class VolumeCommand {
           Instant.ofEpochMilli(volume.getPurgeMillis()),
           owner(volume));
     }
+    ClaimColumn.addTo(table, volumes.stream().map(VolumeRecord::getClaim).toList());
     table.print(output);
   }
 

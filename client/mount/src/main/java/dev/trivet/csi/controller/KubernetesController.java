@@ -7,6 +7,7 @@ import dev.trivet.csi.kubernetes.Reconciler;
 import dev.trivet.csi.kubernetes.Reconcilers;
 import dev.trivet.csi.pods.DeadMountRepair;
 import dev.trivet.csi.pods.Failover;
+import dev.trivet.csi.pods.Fence;
 import dev.trivet.csi.pods.Heartbeats;
 import dev.trivet.csi.services.ControllerService;
 import java.util.ArrayList;
@@ -50,8 +51,15 @@ public record KubernetesController(
     KubernetesApi api = settings.api();
     List<Reconciler> all = new ArrayList<>();
     if (settings.failsOver()) {
-      all.add(new Failover(api, driverName, heartbeats, client.volumes()::get));
+      all.add(
+          new Failover(
+              api,
+              driverName,
+              heartbeats,
+              client.volumes()::get,
+              new Fence(client)::endLapsedSession));
     }
+    all.add(WorkQueue.start(api, new ClaimRecorder(api, driverName, client.volumes())));
     if (settings.managesStorage()) {
       all.add(WorkQueue.start(api, new Provisioner(api, driverName, volumes)));
       all.add(WorkQueue.start(api, new Resizer(api, driverName, volumes)));

@@ -92,7 +92,9 @@ record Provisioner(KubernetesApi api, String driverName, ControllerService volum
     CreateVolumeRequest.Builder request =
         CreateVolumeRequest.newBuilder()
             .setCapacityRange(ClaimSizes.range(claim))
-            .putAllParameters(storageClass.textMap("parameters"));
+            .putAllParameters(storageClass.textMap("parameters"))
+            .putParameters(ControllerService.CLAIM_NAMESPACE, claim.namespace())
+            .putParameters(ControllerService.CLAIM_NAME, claim.name());
     for (String mode : claim.texts("spec", "accessModes")) {
       VolumeCapability.Builder capability = request.addVolumeCapabilitiesBuilder();
       capability.getAccessModeBuilder().setMode(accessMode(mode));

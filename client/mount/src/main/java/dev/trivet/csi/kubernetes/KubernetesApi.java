@@ -35,6 +35,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,7 @@ public final class KubernetesApi implements AutoCloseable {
   /** Short, because a connection to a server without power looks like a quiet watch. */
   private static final Duration WATCH_TIME = Duration.ofSeconds(30);
 
+  private static final Pattern NAME = Pattern.compile("(?=.{1,253}$)[a-z0-9]+((\\.|-+)[a-z0-9]+)*");
   private static final int PAGE_OBJECTS = 100;
   private static final int MAX_RESPONSE_BYTES = 16 << 20;
   private static final int MAX_MESSAGE_CHARS = 1_000;
@@ -61,6 +63,8 @@ public final class KubernetesApi implements AutoCloseable {
           .registerTypeAdapter(
               ApiObject.class, (JsonSerializer<ApiObject>) (object, _, _) -> object.json())
           .create();
+
+  private record StrategicPatch(Map<String, ?> content) {}
 
   private final URI server;
   private final @Nullable Path tokenFile;
@@ -99,6 +103,13 @@ public final class KubernetesApi implements AutoCloseable {
     } catch (IOException | GeneralSecurityException e) {
       throw new ApiException(0, "cannot read the CA certificates in " + caFile + ": " + e, e);
     }
+  }
+
+  /**
+   * Whether a claim or a PersistentVolume can have this name. References to them are not validated.
+   */
+  public static boolean isName(String text) {
+    return NAME.matcher(text).matches();
   }
 
   /** Escapes a user's text for use as one segment of a path, or as a value in a query. */
@@ -144,6 +155,11 @@ public final class KubernetesApi implements AutoCloseable {
   /** Applies a JSON merge patch. One that has a resource version fails if that is outdated. */
   public ApiObject patch(String path, Object mergePatch) {
     return send("PATCH", path, mergePatch);
+  }
+
+  /** Applies a patch that merges lists by their keys, if the object exists. */
+  public void strategicPatch(String path, Map<String, ?> patch) {
+    var _ = sendIfFound("PATCH", path, new StrategicPatch(patch));
   }
 
   /** Deletes the object if it exists. */
@@ -250,7 +266,11 @@ public final class KubernetesApi implements AutoCloseable {
         HttpRequest.newBuilder(server.resolve(path))
             .header("Accept", "application/json")
             .header("User-Agent", "trivet-csi");
-    if (body != null) {
+    if (body instanceof StrategicPatch patch) {
+      request
+          .header("Content-Type", "application/strategic-merge-patch+json")
+          .method(method, HttpRequest.BodyPublishers.ofString(GSON.toJson(patch.content())));
+    } else if (body != null) {
       request
           .header(
               "Content-Type",

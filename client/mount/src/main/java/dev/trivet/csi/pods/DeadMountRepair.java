@@ -48,7 +48,7 @@ public final class DeadMountRepair implements Reconciler {
     if (pod.controllerKind().isEmpty()) {
       pod.warn("DeadMount", "its Trivet mount is dead; delete the pod and create it again");
     } else {
-      pod.delete();
+      pod.delete("DeadMount");
       pod.warn("DeadMount", "deleted, because its Trivet mount is dead");
     }
   }

@@ -1,5 +1,6 @@
 package dev.trivet.csi.pods;
 
+import dev.trivet.csi.kubernetes.ApiException;
 import dev.trivet.csi.kubernetes.ApiObject;
 import dev.trivet.csi.kubernetes.KubernetesApi;
 import dev.trivet.csi.kubernetes.Reconciler;
@@ -8,9 +9,11 @@ import dev.trivet.proto.log.VolumeRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -18,10 +21,11 @@ import java.util.function.Function;
  *
  * <p>A server is lost if its kubelet is silent and Trivet has no live session from it for any of
  * its pods' volumes. Either alone can be a restart of kubelet or of the driver. The old pods may
- * still run, but cannot use their volumes.
+ * still run, so their exclusive volumes are fenced first.
  */
 public final class Failover implements Reconciler {
   private static final String OPT_OUT = "trivet.dev/failover";
+  private static final String REASON = "ServerLost";
 
   /** Of pods that would not start on another server. */
   private static final Set<String> UNMOVABLE_CONTROLLERS = Set.of("", "DaemonSet", "Node");
@@ -32,26 +36,43 @@ public final class Failover implements Reconciler {
   /** A former leader's taint may arrive late. */
   private static final Duration BETWEEN_TAINT_CHECKS = Duration.ofMinutes(5);
 
+  private record Move(Pod pod, List<VolumeRecord> volumes) {}
+
   private final KubernetesApi api;
   private final String driverName;
   private final Heartbeats heartbeats;
   private final Function<String, VolumeRecord> volumes;
+  private final Consumer<String> fence;
 
   // By server, in nanoseconds: when a silent one is next checked for pods, and a steady one for the
   // taint.
   private final Map<String, Long> nextPodCheck = new HashMap<>();
   private final Map<String, Long> nextTaintCheck = new HashMap<>();
 
-  /** Takes a function that reads a volume by its name, linearizably. */
+  /** Leaves fencing to the mounts of the replacements. */
   public Failover(
       KubernetesApi api,
       String driverName,
       Heartbeats heartbeats,
       Function<String, VolumeRecord> volumes) {
+    this(api, driverName, heartbeats, volumes, _ -> {});
+  }
+
+  /**
+   * @param volumes reads a volume by its name, linearizably
+   * @param fence ends the lapsed session of a volume, or throws
+   */
+  public Failover(
+      KubernetesApi api,
+      String driverName,
+      Heartbeats heartbeats,
+      Function<String, VolumeRecord> volumes,
+      Consumer<String> fence) {
     this.api = api;
     this.driverName = driverName;
     this.heartbeats = heartbeats;
     this.volumes = volumes;
+    this.fence = fence;
   }
 
   @Override
@@ -78,65 +99,84 @@ public final class Failover implements Reconciler {
         });
   }
 
-  /** Returns false if the server shows a sign of life. */
+  /**
+   * Returns false if the server shows a sign of life. A pod's failure is thrown after the others
+   * have moved.
+   */
   private boolean maybeFailOver(String server, String leaseVersion) {
-    List<Pod> toMove = new ArrayList<>();
+    List<Move> moves = new ArrayList<>();
+    ApiException failure = null;
     for (Pod pod : Pod.on(api, server)) {
-      List<ApiObject> sources = pod.claimSources();
-      List<String> names =
-          sources.stream()
-              .filter(source -> source.text("driver").equals(driverName))
-              .map(source -> source.text("volumeHandle"))
-              .toList();
-      if (names.stream().anyMatch(name -> hasLiveSession(name, server))) {
+      PodVolumes used;
+      try {
+        used = PodVolumes.of(pod, driverName);
+      } catch (ApiException e) {
+        failure = e;
+        continue;
+      }
+      List<VolumeRecord> found = used.names().stream().map(this::read).toList();
+      if (found.stream().anyMatch(volume -> hasSession(volume, server, false))) {
         return false;
       }
-      // Nothing fences another driver's volume.
-      if (!names.isEmpty() && names.size() == sources.size() && mayMove(pod)) {
-        toMove.add(pod);
+      if (!found.isEmpty() && !used.hasOthers() && mayMove(pod)) {
+        moves.add(new Move(pod, found));
       }
     }
-    if (toMove.isEmpty()) {
-      return true;
+    if (!moves.isEmpty()) {
+      // The watch may lag, and the requests above may have taken long.
+      ApiObject lease = api.get(Heartbeats.LEASES + "/" + KubernetesApi.escape(server));
+      if (lease != null && !lease.resourceVersion().equals(leaseVersion)) {
+        return false;
+      }
+      LostTaint.set(api, server, true);
+      Set<String> fenced = new HashSet<>();
+      Attempts.forEach(moves, move -> evict(move, server, fenced));
     }
-    // The watch may lag, and the requests above may have taken long.
-    ApiObject lease = api.get(Heartbeats.LEASES + "/" + KubernetesApi.escape(server));
-    if (lease != null && !lease.resourceVersion().equals(leaseVersion)) {
-      return false;
+    if (failure != null) {
+      throw failure;
     }
-    LostTaint.set(api, server, true);
-    Attempts.forEach(
-        toMove,
-        pod -> {
-          pod.forceDelete();
-          pod.warn(
-              "ServerLost", "deleted, because neither Kubernetes nor Trivet hears from " + server);
-        });
     return true;
+  }
+
+  private void evict(Move move, String server, Set<String> fenced) {
+    for (VolumeRecord volume : move.volumes()) {
+      if (!volume.getShared()
+          && hasSession(volume, server, true)
+          && !fenced.contains(volume.getName())) {
+        fence.accept(volume.getName());
+        fenced.add(volume.getName());
+      }
+    }
+    move.pod().forceDelete(REASON);
+    move.pod().warn(REASON, "deleted, because neither Kubernetes nor Trivet hears from " + server);
   }
 
   private static boolean mayMove(Pod pod) {
     // A misspelled value must not get a pod deleted.
     String wish = pod.object().annotation(OPT_OUT).strip();
-    return (wish.isEmpty() || Boolean.parseBoolean(wish))
+    return (wish.isEmpty() ? !pod.toleratesLossForever() : Boolean.parseBoolean(wish))
         && !UNMOVABLE_CONTROLLERS.contains(pod.controllerKind())
-        && !pod.isForceDeleted();
+        // An eviction that was interrupted is completed.
+        && (!pod.isForceDeleted() || pod.isDisruptedFor(REASON));
   }
 
-  private boolean hasLiveSession(String name, String server) {
-    VolumeRecord volume;
+  /** Returns an empty record for a volume that the driver cannot have mounted. */
+  private VolumeRecord read(String name) {
     try {
-      volume = volumes.apply(name);
+      return volumes.apply(name);
     } catch (TrivetException e) {
-      // The driver cannot have mounted such a volume.
       return switch (e.code()) {
-        case VOLUME_NOT_FOUND, PERMISSION_DENIED, INVALID_ARGUMENT -> false;
+        case VOLUME_NOT_FOUND, PERMISSION_DENIED, INVALID_ARGUMENT ->
+            VolumeRecord.getDefaultInstance();
         default -> throw e;
       };
     }
+  }
+
+  private static boolean hasSession(VolumeRecord volume, String server, boolean isLapsed) {
     for (int i = 0; i < volume.getHoldersCount(); i++) {
       boolean hasLapsed = i < volume.getMountsCount() && volume.getMounts(i).getLapsedMillis() != 0;
-      if (volume.getHolders(i).startsWith(server + ",") && !hasLapsed) {
+      if (volume.getHolders(i).startsWith(server + ",") && hasLapsed == isLapsed) {
         return true;
       }
     }

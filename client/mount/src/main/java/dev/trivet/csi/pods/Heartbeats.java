@@ -24,10 +24,7 @@ public final class Heartbeats {
   /** Kubelet renews every ten seconds. */
   private static final long SILENCE_NANOS = Duration.ofSeconds(15).toNanos();
 
-  /**
-   * Time for a kubelet that is back to kill the pods that were deleted meanwhile. A new pod there
-   * would share their mounts.
-   */
+  /** Keeps new pods off a server that comes and goes. */
   private static final long STEADY_NANOS = Duration.ofSeconds(30).toNanos();
 
   /** A version of a Lease, when it was first seen, and since when renewals have been regular. */

@@ -2,9 +2,11 @@ package dev.trivet.csi.pods;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.csi.kubernetes.ApiException;
 import dev.trivet.csi.kubernetes.ApiObject;
 import dev.trivet.csi.kubernetes.KubernetesApi;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +16,10 @@ import org.slf4j.LoggerFactory;
 /** A pod that has been given a server. */
 record Pod(KubernetesApi api, ApiObject object) {
   private static final Logger LOG = LoggerFactory.getLogger(Pod.class);
+  private static final String DISRUPTED = "DisruptionTarget";
+
+  /** A missing permission or an admission policy must not keep a pod from being replaced. */
+  private static final Set<Integer> PERMANENT_REJECTIONS = Set.of(400, 403, 422);
 
   /** The pods of a server that have not finished. */
   static List<Pod> on(KubernetesApi api, String server) {
@@ -34,37 +40,60 @@ record Pod(KubernetesApi api, ApiObject object) {
         .orElse("");
   }
 
-  /** The CSI source of each of its claims; an empty object for a claim that has none. */
-  List<ApiObject> claimSources() {
-    List<ApiObject> sources = new ArrayList<>();
-    for (ApiObject volume : object.objects("spec", "volumes")) {
-      String name =
-          volume.has("ephemeral")
-              ? object.name() + "-" + volume.text("name")
-              : volume.text("persistentVolumeClaim", "claimName");
-      if (!name.isEmpty()) {
-        ApiObject claim = api.get(path("persistentvolumeclaims", name));
-        String bound = claim == null ? "" : claim.text("spec", "volumeName");
-        ApiObject found =
-            bound.isEmpty()
-                ? null
-                : api.get("/api/v1/persistentvolumes/" + KubernetesApi.escape(bound));
-        sources.add(found == null ? ApiObject.parse("{}") : found.object("spec", "csi"));
-      }
-    }
-    return sources;
+  /** Whether it asks Kubernetes never to evict it from an unreachable server. */
+  boolean toleratesLossForever() {
+    // Kubernetes uses the first toleration that matches.
+    return object.objects("spec", "tolerations").stream()
+        .filter(each -> Set.of("", "node.kubernetes.io/unreachable").contains(each.text("key")))
+        .filter(each -> Set.of("", "NoExecute").contains(each.text("effect")))
+        .filter(each -> each.text("value").isEmpty())
+        .limit(1)
+        .anyMatch(each -> !each.has("tolerationSeconds"));
   }
 
   /** Has kubelet stop it. */
-  void delete() {
-    api.delete(path("pods", object.name()), Map.of("preconditions", Map.of("uid", object.uid())));
+  void delete(String reason) {
+    markDisrupted(reason);
+    api.delete(path(), Map.of("preconditions", Map.of("uid", object.uid())));
   }
 
   /** Removes it without waiting for kubelet. */
-  void forceDelete() {
+  void forceDelete(String reason) {
+    markDisrupted(reason);
     api.delete(
-        path("pods", object.name()),
-        Map.of("preconditions", Map.of("uid", object.uid()), "gracePeriodSeconds", 0));
+        path(), Map.of("preconditions", Map.of("uid", object.uid()), "gracePeriodSeconds", 0));
+    if (!object.finalizers().isEmpty()) {
+      // A Job may wait for this phase before it replaces its pod, and no kubelet will report it.
+      patchStatus(Map.of("phase", "Failed"));
+    }
+  }
+
+  /** Sets the condition of Kubernetes' own evictions, which a Job's failure policy can match. */
+  private void markDisrupted(String reason) {
+    String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+    Map<String, String> condition =
+        Map.of("type", DISRUPTED, "status", "True", "reason", reason, "lastTransitionTime", now);
+    patchStatus(Map.of("conditions", List.of(condition)));
+  }
+
+  boolean isDisruptedFor(String reason) {
+    return object.objects("status", "conditions").stream()
+        .anyMatch(
+            each -> each.text("type").equals(DISRUPTED) && each.text("reason").equals(reason));
+  }
+
+  /** The UID keeps the patch from a replacement with the same name. */
+  private void patchStatus(Map<String, ?> status) {
+    try {
+      api.strategicPatch(
+          path() + "/status", Map.of("metadata", Map.of("uid", object.uid()), "status", status));
+    } catch (ApiException e) {
+      if (!PERMANENT_REJECTIONS.contains(e.status())) {
+        throw e;
+      }
+      LOG.warn(
+          getMarker("Pod.status-rejected"), "failed to set a pod's status: {}", e.getMessage());
+    }
   }
 
   /** Whether only finalizers keep it. */
@@ -78,12 +107,10 @@ record Pod(KubernetesApi api, ApiObject object) {
     api.event(object, "Pod", true, reason, message);
   }
 
-  private String path(String resource, String name) {
+  private String path() {
     return "/api/v1/namespaces/"
         + object.namespace()
-        + "/"
-        + resource
-        + "/"
-        + KubernetesApi.escape(name);
+        + "/pods/"
+        + KubernetesApi.escape(object.name());
   }
 }

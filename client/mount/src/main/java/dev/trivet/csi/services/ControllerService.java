@@ -26,6 +26,12 @@ import java.util.List;
  * idempotent and throw {@link TrivetException}.
  */
 public final class ControllerService {
+  /** The parameter in which a provisioner gives the namespace of a new volume's claim. */
+  public static final String CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";
+
+  /** The parameter with that claim's name. */
+  public static final String CLAIM_NAME = "csi.storage.k8s.io/pvc/name";
+
   private final Volumes volumes;
   private final NamedLocks locks = new NamedLocks();
   private final SnapshotCalls snapshots;

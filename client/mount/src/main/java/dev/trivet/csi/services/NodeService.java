@@ -14,7 +14,6 @@ import dev.trivet.proto.csi.NodeGrpc;
 import dev.trivet.proto.csi.NodePublishVolumeRequest;
 import dev.trivet.proto.csi.NodeUnpublishVolumeRequest;
 import dev.trivet.proto.csi.VolumeCapability;
-import dev.trivet.proto.csi.VolumeCapability.AccessMode.Mode;
 import dev.trivet.proto.csi.VolumeUsage;
 import dev.trivet.proto.log.VolumeRecord;
 import io.grpc.ServerServiceDefinition;
@@ -50,9 +49,14 @@ public record NodeService(String nodeId, Targets targets, Volumes volumes) {
     VolumeCapability capability = request.getVolumeCapability();
     Path target = Arguments.path("target_path", request.getTargetPath());
     Set<String> restrictions = Arguments.restrictions(capability, request.getReadonly());
-    boolean isSole = capability.getAccessMode().getMode() == Mode.SINGLE_NODE_SINGLE_WRITER;
+    Targets.Sharing sharing =
+        switch (capability.getAccessMode().getMode()) {
+          case SINGLE_NODE_SINGLE_WRITER -> Targets.Sharing.NONE;
+          case SINGLE_NODE_WRITER, SINGLE_NODE_MULTI_WRITER -> Targets.Sharing.EXISTING_PODS;
+          default -> Targets.Sharing.ANY;
+        };
     targets.publish(
-        Arguments.volumeId("volume_id", request.getVolumeId()), target, restrictions, isSole);
+        Arguments.volumeId("volume_id", request.getVolumeId()), target, restrictions, sharing);
     return NoFields.getDefaultInstance();
   }
 

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +29,20 @@ import org.jspecify.annotations.Nullable;
  * miscount. A mounted directory is never accessed, because it may be dead or hang. Thread-safe.
  */
 public final class Targets {
+  private static final Pattern POD_TARGET =
+      Pattern.compile("(.+)/pods/[^/]+/volumes/[^/]+/[^/]+/mount");
+
+  /** Which other targets on this server may have the volume. */
+  enum Sharing {
+    NONE,
+    EXISTING_PODS,
+    ANY
+  }
+
   private final DriverCore core;
   private final Path root;
   private final Duration limit;
+  private final Consumer<List<Path>> podCheck;
   private final NamedLocks locks = new NamedLocks();
 
   /**
@@ -36,17 +50,19 @@ public final class Targets {
    * @param limit how long a call waits for a mount or an unmount
    */
   public Targets(DriverCore core, Path root, Duration limit) {
+    this(core, root, limit, _ -> {});
+  }
+
+  /** Also takes a check, which throws if one of the given targets belongs to a deleted pod. */
+  public Targets(DriverCore core, Path root, Duration limit, Consumer<List<Path>> podCheck) {
     this.core = core;
     this.root = root;
     this.limit = limit;
+    this.podCheck = podCheck;
   }
 
-  /**
-   * Returns only if a working mount is at the target. A failure leaves no new directory there.
-   *
-   * @param isSole whether no other target may have the volume
-   */
-  void publish(String volume, Path given, Set<String> restrictions, boolean isSole)
+  /** Returns only if a working mount is at the target. A failure leaves no new directory there. */
+  void publish(String volume, Path given, Set<String> restrictions, Sharing sharing)
       throws IOException {
     Path target = canonical(given);
     try (var _ = locks.lock("path " + target);
@@ -60,17 +76,38 @@ public final class Targets {
         throw Arguments.invalid(
             target + " is a symbolic link or another file system's mount point");
       }
+      requireParent(target);
       var _ = core.mount(volume, limit);
       try {
-        if (isSole && isPublished(volume)) {
+        if (sharing == Sharing.NONE && isPublished(volume)) {
           throw ErrorCode.VOLUME_IN_USE.exception(
               "another pod on this server still has volume " + volume);
+        }
+        if (sharing == Sharing.EXISTING_PODS) {
+          podCheck.accept(targetsOf(volume));
         }
         bind(volume, target, restrictions);
       } catch (IOException | RuntimeException e) {
         unmountIfUnused(volume);
         throw e;
       }
+    }
+  }
+
+  /**
+   * Kubelet creates a target's parent. If that is missing here, a mount would exist only in the
+   * driver's container, and the pod would write to the server's own disk.
+   */
+  private static void requireParent(Path target) {
+    Path parent = Objects.requireNonNull(target.getParent());
+    if (!Files.isDirectory(parent)) {
+      Matcher ofPod = POD_TARGET.matcher(target.toString());
+      throw Arguments.invalid(
+          "the driver cannot see "
+              + parent
+              + ": set the chart's driver.kubeletDir (--kubelet-dir) to "
+              + (ofPod.matches() ? ofPod.group(1) : "kubelet's root directory")
+              + ", in which pods must not be a symbolic link");
     }
   }
 
@@ -94,7 +131,9 @@ public final class Targets {
 
   private void bind(String volume, Path target, Set<String> restrictions) throws IOException {
     BindMounts.Entry source = source(volume);
-    Files.createDirectories(target);
+    if (!Files.isDirectory(target)) {
+      Files.createDirectory(target);
+    }
     try {
       // No volume name begins with a dot.
       BindMounts.bind(source, target, restrictions, root.resolve(".bind").resolve(volume));
@@ -154,15 +193,20 @@ public final class Targets {
   }
 
   private boolean isPublished(String volume) throws IOException {
+    return !targetsOf(volume).isEmpty();
+  }
+
+  private List<Path> targetsOf(String volume) throws IOException {
     Map<Path, BindMounts.Entry> table = BindMounts.table();
     Path own = root.resolve(volume);
     BindMounts.Entry source = table.get(own);
     // The mount itself appears more than once if a directory above it is mounted in two places.
     Path tail = own.subpath(Math.max(0, own.getNameCount() - 3), own.getNameCount());
-    return source != null
-        && table.values().stream()
-            .anyMatch(
-                each -> each.device().equals(source.device()) && !each.directory().endsWith(tail));
+    return table.values().stream()
+        .filter(each -> source != null && each.device().equals(source.device()))
+        .map(BindMounts.Entry::directory)
+        .filter(directory -> !directory.endsWith(tail))
+        .toList();
   }
 
   /** Null unless a volume is published there. */

@@ -9,6 +9,7 @@ import dev.trivet.proto.csi.CreateVolumeRequest;
 import dev.trivet.proto.csi.VolumeContentSource;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.volumes.VolumeClaim;
 
 /**
  * A valid request for a volume.
@@ -16,7 +17,12 @@ import dev.trivet.proto.log.VolumeRecord;
  * @param source the VOLUME or VOLUME@SNAPSHOT to clone; empty for none
  */
 record WantedVolume(
-    String name, CapacityRange range, boolean isShared, String source, DriverOptions options) {
+    String name,
+    CapacityRange range,
+    boolean isShared,
+    String source,
+    DriverOptions options,
+    VolumeClaim claim) {
   static WantedVolume of(CreateVolumeRequest request) {
     String name = Arguments.storedName("", request.getName());
     boolean needsSharing = Arguments.needsSharing(request.getVolumeCapabilitiesList());
@@ -37,7 +43,12 @@ record WantedVolume(
         request.hasVolumeContentSource()
             ? source(request.getVolumeContentSource())
             : options.from();
-    return new WantedVolume(name, request.getCapacityRange(), isShared, source, options);
+    VolumeClaim claim =
+        VolumeClaim.newBuilder()
+            .setNamespace(request.getParametersOrDefault(ControllerService.CLAIM_NAMESPACE, ""))
+            .setName(request.getParametersOrDefault(ControllerService.CLAIM_NAME, ""))
+            .build();
+    return new WantedVolume(name, request.getCapacityRange(), isShared, source, options, claim);
   }
 
   private static String source(VolumeContentSource content) {
@@ -79,6 +90,9 @@ record WantedVolume(
     if (!source.isEmpty()) {
       // A StorageClass serves clones too, and they have the root directory of their source.
       request.clearRoot();
+    }
+    if (!claim.getNamespace().isEmpty() && !claim.getName().isEmpty()) {
+      request.setClaim(claim);
     }
     try {
       return volumes.create(

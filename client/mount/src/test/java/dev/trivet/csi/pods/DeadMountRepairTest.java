@@ -27,7 +27,7 @@ final class DeadMountRepairTest {
     repair.reconcile();
     repair.reconcile();
 
-    assertThat(kubernetes.changes).containsExactly("DELETE db");
+    assertThat(kubernetes.changes).containsExactly("PATCH status", "DELETE db");
     assertThat(kubernetes.bodies)
         .containsEntry("DELETE db", ApiObject.parse("{preconditions: {uid: db-uid}}"));
     assertThat(kubernetes.events).containsExactly("db", "bare");
@@ -41,7 +41,7 @@ final class DeadMountRepairTest {
     kubernetes.rejected.clear();
     repair.reconcile();
 
-    assertThat(kubernetes.changes).containsExactly("DELETE db");
+    assertThat(kubernetes.changes).containsExactly("PATCH status", "PATCH status", "DELETE db");
     assertThat(kubernetes.events).containsExactly("bare", "db");
   }
 }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The controller runs on n1, and the pod db on n2. */
 final class FailoverTest {
   private static final String NODE = "/api/v1/nodes/n2";
+  private static final String DATA = "{persistentVolumeClaim: {claimName: data}}";
   private static final String BOTH_TAINTS =
       "{metadata: {resourceVersion: '7'}, spec: {taints: [{key: other}, {key: 'trivet.dev/lost', effect: NoSchedule}]}}";
   private static final String OTHER_TAINT =
@@ -29,11 +30,12 @@ final class FailoverTest {
   @AutoClose private final FakeApiServer kubernetes = new FakeApiServer();
   private final Map<String, ApiObject> leases = new HashMap<>();
   private long seconds;
+  private boolean renewsBeforeFence;
   private Supplier<VolumeRecord> volume = () -> heldBy("n2", true);
   private final Heartbeats heartbeats =
       new Heartbeats("n1", () -> TimeUnit.SECONDS.toNanos(seconds));
   private final Failover failover =
-      new Failover(kubernetes.api, "trivet", heartbeats, _ -> volume.get());
+      new Failover(kubernetes.api, "trivet", heartbeats, _ -> volume.get(), this::fence);
 
   FailoverTest() throws IOException {
     kubernetes.objects.put(NODE, OTHER_TAINT);
@@ -49,12 +51,17 @@ final class FailoverTest {
 
     pass(1, "n1");
 
-    assertThat(kubernetes.changes).containsExactly("PATCH n2", "DELETE db");
+    assertThat(kubernetes.changes)
+        .containsExactly("PATCH n2", "FENCE data", "PATCH status", "DELETE db");
     assertThat(kubernetes.bodies)
         .containsEntry("PATCH n2", ApiObject.parse(BOTH_TAINTS))
         .containsEntry(
             "DELETE db", ApiObject.parse("{gracePeriodSeconds: 0, preconditions: {uid: db-uid}}"));
     assertThat(kubernetes.events).containsExactly("db");
+    assertThat(kubernetes.bodies)
+        .extractingByKey("PATCH status")
+        .asString()
+        .contains("DisruptionTarget", "db-uid");
   }
 
   @Test
@@ -111,10 +118,16 @@ final class FailoverTest {
     kubernetes.addPod("daemon", ownedBy("DaemonSet"), "data");
     kubernetes.addPod("mixed", owned, "data", "foreign");
     kubernetes.addPod("stateless", owned);
+    for (String kind : List.of("csi", "nfs", "iscsi", "unknown")) {
+      kubernetes.addPodWithSpec(kind, owned, "volumes: [%s, {%s: {}}]".formatted(DATA, kind));
+    }
+    kubernetes.addPodWithSpec(
+        "tolerant", owned, "tolerations: [{operator: Exists}], volumes: [" + DATA + "]");
 
     pass(15, "n1");
 
-    assertThat(kubernetes.changes).containsExactly("PATCH n2", "DELETE db");
+    assertThat(kubernetes.changes)
+        .containsExactly("PATCH n2", "FENCE data", "PATCH status", "DELETE db");
   }
 
   @Test
@@ -143,6 +156,78 @@ final class FailoverTest {
     assertThat(kubernetes.bodies).containsEntry("PATCH n2", ApiObject.parse(OTHER_TAINT));
   }
 
+  @Test
+  void localVolumesAndTheDefaultTolerationKeepNoPod() {
+    kubernetes.addPodWithSpec(
+        "usual",
+        ownedBy("ReplicaSet"),
+        "tolerations: [{key: 'node.kubernetes.io/unreachable', tolerationSeconds: 300}], volumes: [{projected: {}}, {emptyDir: {}}, "
+            + DATA
+            + "]");
+
+    pass(15, "n1");
+
+    assertThat(kubernetes.changes).containsOnlyOnce("FENCE data", "DELETE db", "DELETE usual");
+  }
+
+  @Test
+  void aNameThatNoObjectCanHaveCountsAsMissing() {
+    kubernetes.objects.put(
+        "/api/v1/namespaces/app/persistentvolumeclaims/odd", "{spec: {volumeName: '%PV%'}}");
+    kubernetes.addPod("typo", ownedBy("ReplicaSet"), "'%CLAIM%'");
+    kubernetes.addPod("odd", ownedBy("ReplicaSet"), "odd");
+
+    pass(15, "n1");
+
+    assertThat(kubernetes.events).containsExactly("db");
+  }
+
+  @Test
+  void aPodWhoseClaimCannotBeReadHoldsUpNoOther() {
+    kubernetes.addPod("unlucky", ownedBy("ReplicaSet"), "broken");
+    kubernetes.statuses.put("GET broken", 500);
+
+    assertThatThrownBy(() -> pass(15, "n1")).hasMessageContaining("broken");
+
+    assertThat(kubernetes.events).containsExactly("db");
+  }
+
+  @Test
+  void aPodIsNotDeletedIfItsVolumeCannotBeFenced() {
+    renewsBeforeFence = true;
+
+    assertThatThrownBy(() -> pass(15, "n1")).hasMessageContaining("renewed");
+
+    assertThat(kubernetes.changes).containsExactly("PATCH n2");
+  }
+
+  @Test
+  void aPodThatAFinalizerKeepsIsMarkedAsFailed() {
+    kubernetes.addPod("job", ownedBy("Job") + ", finalizers: [tracking]", "data");
+
+    pass(15, "n1");
+
+    assertThat(kubernetes.bodies)
+        .containsEntry(
+            "PATCH status", ApiObject.parse("{metadata: {uid: job-uid}, status: {phase: Failed}}"));
+  }
+
+  @Test
+  void aPodMovesEvenIfItsStatusMayNotBeChanged() {
+    kubernetes.statuses.put("PATCH status", 403);
+
+    pass(15, "n1");
+
+    assertThat(kubernetes.changes).contains("DELETE db");
+  }
+
+  private void fence(String name) {
+    if (renewsBeforeFence) {
+      throw ErrorCode.VOLUME_IN_USE.exception("renewed");
+    }
+    kubernetes.changes.add("FENCE " + name);
+  }
+
   /** Lets time pass, in which these servers renew their Leases every ten seconds. */
   private void pass(int count, String... renewing) {
     for (int i = 0; i < count; i++) {
@@ -168,7 +253,8 @@ final class FailoverTest {
   }
 
   private static VolumeRecord heldBy(String server, boolean hasLapsed) {
-    VolumeRecord.Builder held = VolumeRecord.newBuilder().addHolders(server + ", CSI driver");
+    VolumeRecord.Builder held =
+        VolumeRecord.newBuilder().setName("data").addHolders(server + ", CSI driver");
     if (hasLapsed) {
       held.addMounts(MountDescription.newBuilder().setLapsedMillis(1));
     }

@@ -37,6 +37,9 @@ final class FakeApiServer implements AutoCloseable {
   /** The changes that fail. */
   final Set<String> rejected = ConcurrentHashMap.newKeySet();
 
+  /** The requests that fail with a certain status. */
+  final Map<String, Integer> statuses = new ConcurrentHashMap<>();
+
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
@@ -54,9 +57,13 @@ final class FakeApiServer implements AutoCloseable {
         Stream.of(claims)
             .map(claim -> "{persistentVolumeClaim: {claimName: " + claim + "}}")
             .toList();
+    addPodWithSpec(name, metadata, "volumes: " + volumes);
+  }
+
+  void addPodWithSpec(String name, String metadata, String spec) {
     pods.add(
-        "{metadata: {name: %s, uid: %s-uid, namespace: app, %s}, spec: {volumes: %s}}"
-            .formatted(name, name, metadata, volumes));
+        "{metadata: {name: %s, uid: %s-uid, namespace: app, %s}, spec: {%s}}"
+            .formatted(name, name, metadata, spec));
   }
 
   static String ownedBy(String kind) {
@@ -70,6 +77,10 @@ final class FakeApiServer implements AutoCloseable {
     if (change.equals("GET pods")
         && exchange.getRequestURI().getQuery().contains("fieldSelector=spec.nodeName=n2&")) {
       respond(exchange, 200, "{items: " + pods + "}");
+    } else if (statuses.containsKey(change)) {
+      respond(exchange, statuses.getOrDefault(change, 500), "{}");
+    } else if (path.contains("%")) {
+      respond(exchange, 400, "{}");
     } else if (change.startsWith("GET")) {
       respond(exchange, objects.containsKey(path) ? 200 : 404, objects.getOrDefault(path, "{}"));
     } else if (change.equals("POST events")) {
