@@ -5,6 +5,9 @@ image: trivet:0.3.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# Generate the Secrets even if the chart cannot read the cluster, as under `helm template`. Apply such output only once.
+generateSecretsOffline: false
+
 nodes:
   # Set one of `servers` and `storageClass`.
   # The Kubernetes nodes that store the data, in a directory below `path`. Trivet's node k runs on the k-th, so keep the order.
@@ -14,6 +17,9 @@ nodes:
   storageClass: ""
   # What each node claims. It does not limit a directory of `servers`, and cannot be changed later.
   size: 100Gi
+  # The free space that a node leaves on its disk, such as 5% or 2g. The default with `servers` is 20%, because kubelet
+  # evicts pods below 15%. With `storageClass` it is 256m.
+  diskReserve: ""
   # 0 means the number of `servers`, or else 3. Nodes after the third join as storage members.
   replicas: 0
   # The nodes that you have drained and removed, such as [trivet-3]. The chart refuses to stop any other.
@@ -50,20 +56,34 @@ auth:
   # An external cluster needs only driver-password, and root-password for backups.
   existingSecret: ""
   driverUser: kubernetes
+  # Allow an upgrade that changes driverUser. First stop the pods that use volumes, and give the volumes to the new user.
+  changeDriverUser: false
 
 driver:
   enabled: true
   name: csi.trivet.dev
+  # Kubelet's --root-dir, not a link to it. On MicroK8s: /var/snap/microk8s/common/var/lib/kubelet
   kubeletDir: /var/lib/kubelet
   # Replace the pods of a lost server. One pod opts out with the annotation trivet.dev/failover: "false".
   failover: true
-  # The memory limit must be at least 384Mi.
+  # The memory that the keeper requests for itself and the driver. The default is 256Mi, or in an upgrade the current request.
+  reservedMemory: ""
+  # The memory limit must be at least 384Mi. An update runs two drivers, and Kubernetes preempts pods to fit the second one's requests.
   resources:
-    requests: {cpu: 50m, memory: 192Mi}
+    requests: {cpu: 50m, memory: "0"}
     limits: {memory: 384Mi}
   nodeSelector: {}
   tolerations: [{operator: Exists}]
   podAnnotations: {}
+
+# An idle pod in which to run commands as root. An external cluster gets none.
+cli:
+  enabled: true
+  # Give it the repository and the keys of `backup`, to list and restore backups.
+  backups: false
+  resources:
+    requests: {memory: "0"}
+    limits: {memory: 512Mi}
 
 # The standard CSI sidecars.
 sidecars:

@@ -13,6 +13,8 @@ spec:
   tolerations:
     - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute}
     - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute}
+    - {key: node.kubernetes.io/disk-pressure, operator: Exists}
+    - {key: node.kubernetes.io/pid-pressure, operator: Exists}
     - {key: trivet.dev/lost, operator: Exists}
     {{- range .Values.nodes.tolerations }}
     - {{ toJson . }}
@@ -65,6 +67,10 @@ spec:
       env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: TRIVET_STACK_KEY_HISTORY, value: {{ include "trivet.keyHistory" . | quote }}}
+        {{- with .Values.nodes.diskReserve | default (ternary "" "20%" (empty .Values.nodes.servers)) }}
+        # As a variable, it yields to the same option in extraArgs.
+        - {name: TRIVET_SERVE_DISK_RESERVE, value: {{ quote . }}}
+        {{- end }}
         # For commands under kubectl exec.
         {{- include "trivet.clientEnv" (list . "root" "root-password") | nindent 8 }}
       ports:

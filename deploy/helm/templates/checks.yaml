@@ -44,6 +44,20 @@
   {{- end }}
 {{- end }}
 
-{{- if and .Values.backup.enabled (eq (empty .Values.backup.repo) (empty .Values.backup.existingClaim)) }}
+{{- with lookup "apps/v1" "DaemonSet" .Release.Namespace (print .Release.Name "-driver") }}
+  {{- range (first .spec.template.spec.containers).env }}
+    {{- if and (eq .name "TRIVET_USER") (ne .value $.Values.auth.driverUser) (not $.Values.auth.changeDriverUser) }}
+      {{- fail (printf "the volumes belong to the user %s: to change auth.driverUser, stop their pods, run 'trivet volume update --owner' for each, and set auth.changeDriverUser" .value) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- if and (or .Values.backup.enabled (.Values.cli).backups) (eq (empty .Values.backup.repo) (empty .Values.backup.existingClaim)) }}
   {{- fail "set either backup.repo or backup.existingClaim" }}
+{{- end }}
+
+{{- if not (or .Values.external.endpoints .Values.generateSecretsOffline (and .Values.auth.existingSecret .Values.tls.existingSecret)) }}
+  {{- if not (or (lookup "v1" "ServiceAccount" .Release.Namespace "default") (lookup "v1" "Namespace" "" "kube-system")) }}
+    {{- fail "the chart cannot read the cluster, so each rendering would replace the passwords and the CA: set auth.existingSecret and tls.existingSecret, use --dry-run=server, or set generateSecretsOffline for output that is applied only once" }}
+  {{- end }}
 {{- end }}

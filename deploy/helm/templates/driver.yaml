@@ -27,13 +27,30 @@ spec:
   template:
     metadata:
       labels: {{- include "trivet.labels" (list . "driver") | nindent 8 }}
-      annotations: {{ include "trivet.strings" $driver.podAnnotations }}
+      annotations: {{ include "trivet.strings" (merge (dict "kubectl.kubernetes.io/default-container" "driver") $driver.podAnnotations) }}
     spec:
       {{- include "trivet.pod" . | nindent 6 }}
       {{- include "trivet.driverPlacement" . | nindent 6 }}
       serviceAccountName: {{ .Release.Name }}-driver
       hostPID: true
       terminationGracePeriodSeconds: 70
+      # The mounts would end if the keeper were replaced during the takeover. The socket `control` is the running driver's.
+      initContainers:
+        - name: await-keeper
+          {{- include "trivet.image" . | nindent 10 }}
+          {{- include "trivet.unprivileged" . | nindent 10 }}
+          command:
+            - /bin/busybox
+            - sh
+            - -c
+            - |
+              trap 'exit 1' TERM
+              while [ -S /state/control ] && ! /bin/busybox grep -qs {{ include "trivet.keeperPod" . | sha256sum }} /state/keeper-checksum; do
+                echo "waiting for this server's keeper to be updated"
+                /bin/busybox sleep 2
+              done
+          resources: {{ toJson $driver.resources }}
+          volumeMounts: [{name: state, mountPath: /state, readOnly: true}]
       containers:
         - name: driver
           {{- include "trivet.image" . | nindent 10 }}
@@ -73,7 +90,9 @@ spec:
             - --csi-address=/csi/csi.sock
             - --leader-election
             - --timeout=60s
-            {{- if eq . "resizer" }}
+            {{- if eq . "provisioner" }}
+            - --extra-create-metadata
+            {{- else if eq . "resizer" }}
             - --handle-volume-inuse-error=false
             {{- end }}
           resources: {{ toJson $.Values.sidecars.resources }}

@@ -1,30 +1,19 @@
 {{- if .Values.driver.enabled }}
-{{- $state := include "trivet.stateDir" . | quote }}
+{{- $pod := include "trivet.keeperPod" . }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {{- include "trivet.metadata" (list . "keeper" "-keeper") | nindent 2 }}
 spec:
-  # The keeper holds the mounts while the driver is replaced, so an upgrade must not replace both.
-  updateStrategy: {type: OnDelete}
+  # A running driver gives its mounts to each new keeper, and a new driver waits for its server's new keeper. All keepers are
+  # replaced at once, so that a server that is down holds up no other.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 100%}
   selector:
     matchLabels: {{- include "trivet.labels" (list . "keeper") | nindent 6 }}
   template:
     metadata:
       labels: {{- include "trivet.labels" (list . "keeper") | nindent 8 }}
-    spec:
-      {{- include "trivet.pod" . | nindent 6 }}
-      {{- include "trivet.driverPlacement" . | nindent 6 }}
-      automountServiceAccountToken: false
-      securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
-      containers:
-        - name: keeper
-          {{- include "trivet.image" . | nindent 10 }}
-          {{- include "trivet.unprivileged" . | nindent 10 }}
-          args: [csi-keeper, {{ $state }}]
-          resources:
-            requests: {cpu: 10m, memory: 64Mi}
-            limits: {memory: 96Mi}
-          volumeMounts: [{name: state, mountPath: {{ $state }}}]
-      volumes:
-        - {name: state, hostPath: {path: {{ $state }}, type: DirectoryOrCreate}}
+      annotations: {trivet.dev/pod-checksum: {{ sha256sum $pod | quote }}}
+    spec: {{- $pod | nindent 6 }}
 {{- end }}

@@ -22,6 +22,7 @@ rules:
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get]}
   # Pods on dead mounts and lost servers.
   - {apiGroups: [""], resources: [pods], verbs: [list, delete]}
+  - {apiGroups: [""], resources: [pods/status], verbs: [patch]}
   {{- if .Values.driver.failover }}
   - {apiGroups: [""], resources: [nodes], verbs: [get, patch]}
   {{- end }}
