@@ -17,9 +17,12 @@ lab() { "$kube_lab" "$1" "$work/lab" "${@:2}"; }
 kubectl() { lab run timeout --foreground "${STEP_TIMEOUT:-600}" kubectl "$@"; }
 helm() {
   [[ $1 != install ]] || set -- "$@" --set imagePullPolicy=Never
-  lab run timeout --foreground "${STEP_TIMEOUT:-600}" helm "$@"
+  lab run timeout --foreground "${STEP_TIMEOUT:-600}" "${HELM:-helm}" "$@"
 }
-trivet() { kubectl -n trivet exec trivet-0 -- /opt/trivet/entrypoint "$@" --timeout 60; }
+trivet() {
+  within 180 "the pod for commands runs" kubectl -n trivet exec deployment/trivet-cli -- /bin/busybox true >/dev/null
+  kubectl -n trivet exec deployment/trivet-cli -- /opt/trivet/entrypoint "$@" --timeout 60
+}
 set_values() { helm upgrade trivet deploy/helm -n trivet --reset-then-reuse-values "$@" >/dev/null; }
 
 within() { # within SECONDS WHAT COMMAND...
@@ -43,10 +46,13 @@ is_rejected() { # is_rejected TEXT COMMAND...
   if output=$("${@:2}" 2>&1) || [[ $output != *"$1"* ]]; then fail "expected the error '$1' from '${*:2}', but got '$output'"; fi
 }
 
-quickstart() { # quickstart HEADING: runs the commands of that section
+quickstart() { run_section quickstart-kubernetes.md "$1"; }
+manual() { run_section how-to/deploy-kubernetes.md "$1"; }
+
+run_section() { # run_section PAGE HEADING: runs the commands of that section
   local commands
-  commands=$(awk -v heading="## $1" '/^## / {here = $0 == heading} /^```/ {code = $0 == "```sh"; next} here && code' "$home/docs/quickstart-kubernetes.md")
-  [[ -n $commands ]] || fail "the quickstart has no commands under '$1'"
+  commands=$(awk -v heading="$2" 'sub(/^##+ /, "") {here = $0 == heading} /^```/ {code = $0 == "```sh"; next} here && code' "$home/docs/$1")
+  [[ -n $commands ]] || fail "$1 has no commands under '$2'"
   eval "$commands"
 }
 
@@ -75,7 +81,7 @@ load_images() { # load_images SERVER
   local loaded
   lab load "$1" "$IMAGE_ARCHIVE" "$postgres_archive" >/dev/null
   loaded=$(lab exec "$1" ctr -n k8s.io images list -q | grep /trivet:)
-  lab exec "$1" ctr -n k8s.io images tag "$loaded" "$IMAGE" "$NEW_IMAGE" >/dev/null
+  lab exec "$1" ctr -n k8s.io images tag "$loaded" "$IMAGE" "$NEW_IMAGE" "$NEW_IMAGE-2" >/dev/null
 }
 
 # The quickstart runs in a directory whose examples name the lab's images.
@@ -106,11 +112,12 @@ stop_lab() {
 }
 
 start_lab() {
-  local reason program n loads=()
+  local reason program
   reason=$("$kube_lab" check . 2>&1) || skip "$reason"
   for program in helm curl dockerd mmdebstrap /usr/lib/postgresql/15/bin/postgres; do
     type -P "$program" >/dev/null || skip "$program is not installed; CONTRIBUTING.md lists the packages"
   done
+  df --output=size,avail /var/tmp | awk 'NR == 2 {exit $2 < $1 / 4}' || fail "the chart's disk reserve needs a quarter of /var/tmp to be free"
   work=$(mktemp -d /var/tmp/trivet-kubernetes.XXXXXX)
   trap stop_lab EXIT
   trap 'exit 1' INT TERM
@@ -122,6 +129,11 @@ start_lab() {
   cd "$work" || exit
   # No variable may point Helm at another cluster.
   unset "${!HELM_@}"
+  start_servers
+}
+
+start_servers() {
+  local n loads=()
   say "starting 3 servers"
   LAB_NODES=3 lab up
   for n in 1 2 3; do
