@@ -21,7 +21,7 @@ helm() {
 }
 trivet() {
   within 180 "the pod for commands runs" kubectl -n trivet exec deployment/trivet-cli -- /bin/busybox true >/dev/null
-  kubectl -n trivet exec deployment/trivet-cli -- /opt/trivet/entrypoint "$@" --timeout 60
+  kubectl -n trivet exec deployment/trivet-cli -- /bin/busybox env TRIVET_TIMEOUT=60 /opt/trivet/entrypoint "$@"
 }
 set_values() { helm upgrade trivet deploy/helm -n trivet --reset-then-reuse-values "$@" >/dev/null; }
 

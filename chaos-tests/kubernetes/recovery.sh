@@ -38,7 +38,7 @@ test_restore() {
   stop_commits
   kubectl exec deployment/web -- sync /site/index.html
   volume=$(field .spec.volumeName pvc/site)
-  prints default/site trivet volume inspect "$volume"
+  within 60 "the volume has recorded its claim" prints default/site trivet volume inspect "$volume"
   test_backup
   cp -a "lab/$(field '.items[0].spec.nodeName' -n trivet pods -l job-name=backup)/srv/backups" .
 

@@ -82,7 +82,7 @@ cli:
   # Give it the repository and the keys of `backup`, to list and restore backups.
   backups: false
   resources:
-    requests: {memory: "0"}
+    requests: {cpu: 20m, memory: "0"}
     limits: {memory: 512Mi}
 
 # The standard CSI sidecars.

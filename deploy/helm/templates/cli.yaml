@@ -30,6 +30,8 @@ spec:
           command: [/bin/busybox, sleep, inf]
           env:
             {{- include "trivet.clientEnv" (list . "root" "root-password") | nindent 12 }}
+            # A command can be slow on a busy server.
+            - {name: TRIVET_TIMEOUT, value: "30"}
             {{- with $backup }}
             - {name: TRIVET_REPO, value: {{ .repo | default (print "/backups/" $.Release.Name) | quote }}}
             - {name: TRIVET_REPO_KEY_FILE, value: /etc/backup/repo-key}

@@ -106,7 +106,8 @@ public final class CsiDriver implements AutoCloseable {
       }
       DriverPaths paths = CsiSettings.corePaths(settings.stateDirectory(), root);
       String holder = settings.nodeId() + ", CSI driver";
-      ControlSocket.takeOver(settings.controlSocket(), client, new TakeoverCheck(client, paths, holder));
+      ControlSocket.takeOver(
+          settings.controlSocket(), client, new TakeoverCheck(client, paths, holder));
       DriverCore core = DriverCore.start(paths, client, holder, wait);
       Targets targets =
           new Targets(core, root, wait.plus(LAST_ATTEMPT), podCheck(settings, kubernetes));

@@ -20,7 +20,10 @@ public final class ControlSocket implements AutoCloseable {
     Predecessor.displace(path, true, volumes::list);
   }
 
-  /** As the other, and lends that driver the client's credentials to commit its changes with. */
+  /**
+   * As the other, and lends that driver the client's credentials to commit its changes with. It is
+   * asked only once the check throws no {@link TrivetException}.
+   */
   public static void takeOver(Path path, TrivetClient client, Runnable check) {
     Predecessor.displace(path, true, client, check);
   }

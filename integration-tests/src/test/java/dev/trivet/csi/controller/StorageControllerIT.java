@@ -242,8 +242,8 @@ final class StorageControllerIT {
     assertThat(recorder.isNeeded(get(volumePath(claim)))).isFalse();
     List<ApiObject> items =
         ApiObject.parse(ClaimManifests.json(List.of(volume(claim)), true)).objects("items");
-    ApiObject unbound =
-        patch(volumePath(claim), "{spec:{claimRef:{uid:null,kind:null,apiVersion:null}}}");
+    ApiObject unbound = get(volumePath(claim));
+    List.of("uid", "kind", "apiVersion").forEach(unbound.object("spec", "claimRef").json()::remove);
     assertThat(items.getFirst().object("spec")).isEqualTo(unbound.object("spec"));
     assertThat(path(items.getLast())).isEqualTo(path(claim));
     assertThat(items.getLast().text("spec", "volumeName")).isEqualTo(name(claim));
