@@ -37,7 +37,7 @@ has_event() { prints "$2" field '.items[*].message' events --field-selector "inv
 
 delete_writer() {
   # Kubelet does not shorten a grace period that has begun.
-  kubectl delete "statefulset/$1" "job/$1" --ignore-not-found --cascade orphan
+  kubectl delete "statefulset/$1" "job/$1" --ignore-not-found --cascade=orphan
   kubectl delete pods -l "app=$1" --grace-period 1
   kubectl delete "pvc/$1"
 }
