@@ -45,4 +45,9 @@ public interface CommandLog {
 
   /** The highest index that this node has applied, Raft's own entries included. */
   long appliedIndex();
+
+  /** The disk space that this node lacks to receive the leader's snapshot; normally 0. */
+  default long snapshotShortfallBytes() {
+    return 0;
+  }
 }

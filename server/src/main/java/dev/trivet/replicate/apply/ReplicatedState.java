@@ -20,6 +20,7 @@ import dev.trivet.replicate.snapshot.SnapshotDirectories;
 import dev.trivet.replicate.snapshot.SnapshotSizeTrigger;
 import dev.trivet.state.Applied;
 import dev.trivet.state.StateMachine;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
 import java.io.IOException;
@@ -82,6 +83,9 @@ public final class ReplicatedState extends BaseStateMachine {
   /** Null before {@link #initialize}. */
   private volatile @Nullable MembersFile members;
 
+  /** Null until Ratis has started. */
+  private volatile RaftServer.@Nullable Division division;
+
   private volatile Runnable leaderListener = () -> {};
 
   private volatile boolean isClosing;
@@ -110,6 +114,11 @@ public final class ReplicatedState extends BaseStateMachine {
     this.gathered = gathered;
     this.retention = retention;
     this.votes = new DurableVotes(folders, written -> written.force(false), this::fail);
+  }
+
+  /** Sets the running replica, which knows how far the other members are. */
+  public void follow(RaftServer.Division started) {
+    division = started;
   }
 
   public DurableVotes votes() {
@@ -285,7 +294,12 @@ public final class ReplicatedState extends BaseStateMachine {
   public long takeSnapshot() throws IOException {
     gathered.clear();
     try {
-      return retention.purgeIndex(snapshots.write(state.store()).index());
+      long purgeIndex = retention.purgeIndex(snapshots.write(state.store()).index());
+      RaftServer.Division started = division;
+      if (started != null && state.featureLevel() >= FeatureLevel.LARGE_DATA) {
+        retention.archive(snapshots.archive(), started, purgeIndex, snapshots.newestBytes());
+      }
+      return purgeIndex;
     } catch (IOException | RuntimeException e) {
       if (snapshots.isBeingReplaced()) {
         // The directory was replaced during the write. A newer snapshot is about to be installed.
@@ -341,6 +355,7 @@ public final class ReplicatedState extends BaseStateMachine {
       }
       LogPosition position = received.position();
       retention.onSnapshotLoaded(position.index());
+      snapshots.archive().clear();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       getLifeCycle().transition(LifeCycle.State.RUNNING);
       applied.raiseTo(position.index());

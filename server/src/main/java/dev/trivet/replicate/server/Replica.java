@@ -210,6 +210,11 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     replicated.renewSnapshot();
   }
 
+  @Override
+  public long snapshotShortfallBytes() {
+    return replicated.snapshots().room().shortfallBytes();
+  }
+
   /** The service that this node offers to the others on the peer port. */
   public BindableService peerService() {
     return new PeerService(this);

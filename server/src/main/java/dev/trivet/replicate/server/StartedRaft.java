@@ -85,6 +85,7 @@ record StartedRaft(
     ReplayedSegments.release(division, lastClosed);
     replicated.entries().afterEach(UnappliedEntries.forgetting(division));
     replicated.writer().follow(division);
+    replicated.follow(division);
     return new StartedRaft(
         server, division, replicated, applied, hashes, appenders, leaderFailureDetector);
   }

@@ -1,27 +1,28 @@
 package dev.trivet.replicate.snapshot;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how far the log is purged after a snapshot. Recent segments stay, so that a node that
- * restarts catches up from the log instead of receiving the whole store.
+ * restarts catches up from the log instead of receiving the whole store. Older ones go to the
+ * {@link LogArchive} while a member needs them.
  *
  * <p>Confined to the apply thread, except for {@link #purgeAllOnce}.
  */
 public final class LogRetention {
-  private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
+
   private static final Duration MAX_AGE = Duration.ofMinutes(10);
 
   /** Ratis keeps a record of each entry on the heap. */
@@ -37,7 +38,8 @@ public final class LogRetention {
   /** Ratis requires that the indexes it is given never fall below one that it knows. */
   private long floor = -1;
 
-  private record Segment(Path file, long firstIndex, long lastIndex) {}
+  /** Whether the last purge retained nothing on purpose. */
+  private boolean hasPurgedAll;
 
   /**
    * @param maxBytes 0 purges the log up to each snapshot
@@ -65,7 +67,8 @@ public final class LogRetention {
   public long purgeIndex(long snapshotIndex) {
     Path log = directory;
     long index = snapshotIndex;
-    if (!purgesAll.getAndSet(false) && maxBytes > 0 && log != null) {
+    hasPurgedAll = purgesAll.getAndSet(false) || maxBytes == 0;
+    if (!hasPurgedAll && log != null) {
       try {
         index = Math.min(snapshotIndex, Math.max(floor, lastIndexNotRetained(log)));
       } catch (IOException _) {
@@ -82,9 +85,9 @@ public final class LogRetention {
     long bytesLeft = diskBytes == 0 ? maxBytes : Math.min(maxBytes, diskBytes / DISK_PARTS);
     long entriesLeft = MAX_ENTRIES;
     Instant oldest = Instant.now().minus(MAX_AGE);
-    for (Segment segment : newestFirst(log)) {
+    for (ClosedSegment segment : ClosedSegment.newestFirst(log)) {
       bytesLeft -= Files.size(segment.file());
-      entriesLeft -= segment.lastIndex() - segment.firstIndex() + 1;
+      entriesLeft -= segment.entryCount();
       if (bytesLeft < 0
           || entriesLeft < 0
           || Files.getLastModifiedTime(segment.file()).toInstant().isBefore(oldest)) {
@@ -94,18 +97,28 @@ public final class LogRetention {
     return -1;
   }
 
-  private static List<Segment> newestFirst(Path log) throws IOException {
-    List<Segment> segments = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(log)) {
-      for (Path file : files) {
-        Matcher name = CLOSED_SEGMENT.matcher(String.valueOf(file.getFileName()));
-        if (name.matches()) {
-          segments.add(
-              new Segment(file, Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
-        }
-      }
-    }
-    segments.sort(Comparator.comparingLong(Segment::lastIndex).reversed());
-    return segments;
+  /**
+   * Archives what the last {@link #purgeIndex} gave up and a member lacks. Every node does so,
+   * because any may be the leader when that member returns.
+   *
+   * @param storeBytes the size of a snapshot
+   */
+  public void archive(
+      LogArchive archive, RaftServer.Division division, long purgeIndex, long storeBytes) {
+    archive.update(purgeIndex, lowestCommitIndex(division), hasPurgedAll ? 0 : storeBytes);
+  }
+
+  /** The leader's requests carry each member's commit index. One that is unknown counts as -1. */
+  private static long lowestCommitIndex(RaftServer.Division division) {
+    Map<RaftPeerId, Long> known = new HashMap<>();
+    division
+        .getCommitInfos()
+        .forEach(
+            info -> known.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex()));
+    return Stream.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
+        .flatMap(role -> division.getRaftConf().getAllPeers(role).stream())
+        .mapToLong(peer -> known.getOrDefault(peer.getId(), -1L))
+        .min()
+        .orElse(-1);
   }
 }

@@ -3,6 +3,7 @@ package dev.trivet.replicate.snapshot;
 import dev.trivet.store.Folders;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -38,9 +40,6 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   public record Checkpoint(LogPosition position, Path folder) {}
 
   private static final Pattern NAME = Pattern.compile("checkpoint\\.(\\d+)_(\\d+)");
-
-  /** Matches a closed log segment and captures its last index. */
-  private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_\\d+-(\\d+)");
 
   /** Protects a checkpoint that is being sent from deletion, however quickly newer ones follow. */
   private static final Duration MIN_AGE = Duration.ofSeconds(30);
@@ -90,6 +89,10 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   private boolean isBeingReplaced;
 
   private final AtomicInteger holds = new AtomicInteger();
+  private final SnapshotRoom room = new SnapshotRoom();
+
+  /** Null before {@link #init}. */
+  private volatile @Nullable LogArchive archive;
 
   /** Retains the existing checkpoints until it is closed. */
   interface Hold extends AutoCloseable {
@@ -115,6 +118,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     ThrottledDeleter opened = new ThrottledDeleter(machine.resolveSibling(REMOVED));
     throttledDeleter = opened;
     opened.open();
+    archive = LogArchive.open(log, opened);
     for (Path left : asides(machine)) {
       opened.remove(left);
     }
@@ -151,6 +155,29 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
         holds.decrementAndGet();
       }
     };
+  }
+
+  public LogArchive archive() {
+    return Objects.requireNonNull(archive, "the archive is not known before init");
+  }
+
+  /** The size of the newest checkpoint; 0 if there is none. */
+  public long newestBytes() {
+    SnapshotInfo newest = getLatestSnapshot();
+    return newest == null ? 0 : newest.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
+  }
+
+  public SnapshotRoom room() {
+    return room;
+  }
+
+  /** Throws unless the disk has room for an incoming snapshot, or this node already has it. */
+  public void requireRoom(long index, long bytes) throws IOException {
+    SnapshotInfo own = getLatestSnapshot();
+    File disk = folder().toFile();
+    if ((own == null || own.getIndex() < index) && disk.getTotalSpace() > 0) {
+      room.require(bytes, disk.getUsableSpace());
+    }
   }
 
   /** Removes partly received snapshots. */
@@ -347,15 +374,10 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     if (segments == null) {
       return List.of();
     }
-    try (Stream<Path> files = Files.list(segments)) {
-      return files
-          .filter(
-              file -> {
-                Matcher name = CLOSED_SEGMENT.matcher(String.valueOf(file.getFileName()));
-                return name.matches() && Long.parseLong(name.group(1)) <= last;
-              })
-          .toList();
-    }
+    return ClosedSegment.newestFirst(segments).stream()
+        .filter(segment -> segment.lastIndex() <= last)
+        .map(ClosedSegment::file)
+        .toList();
   }
 
   private Path folder() {

@@ -36,6 +36,9 @@ abstract class CatchUpAppender extends LogAppenderBase {
   private static final long LATER_MILLIS = 200;
   private static final int SOON_TRIES = 10;
 
+  /** The pause while a follower applies the archived entries that it has. */
+  private static final long APPLYING_MILLIS = 50;
+
   private final AtomicLong calls = new AtomicLong();
   private final AppendRequests requests;
 
@@ -65,7 +68,30 @@ abstract class CatchUpAppender extends LogAppenderBase {
 
   /** Sends one request and handles the response. Backs off if the request fails. */
   final void exchange(boolean hasEntries) throws InterruptedIOException, InterruptedException {
-    if (isTaken(hasEntries)) {
+    call(() -> nextMessage(hasEntries));
+  }
+
+  /** Like {@link #exchange(boolean)}, from the archive. Returns false if that lacks the entries. */
+  final boolean exchangeArchived(ArchivedRequests archived)
+      throws InterruptedIOException, InterruptedException {
+    AppendEntriesRequestProto request = archived.next(calls.incrementAndGet());
+    if (request == null) {
+      return false;
+    }
+    getFollower().updateLastRpcSendTime(true);
+    call(() -> request);
+    if (request.getEntriesCount() == 0) {
+      Thread.sleep(APPLYING_MILLIS);
+    }
+    return true;
+  }
+
+  private interface RequestSource {
+    AppendEntriesRequestProto next() throws RaftLogIOException;
+  }
+
+  private void call(RequestSource source) throws InterruptedIOException, InterruptedException {
+    if (isTaken(source)) {
       refusals = 0;
     } else {
       refusals++;
@@ -74,11 +100,11 @@ abstract class CatchUpAppender extends LogAppenderBase {
     }
   }
 
-  private boolean isTaken(boolean hasEntries) throws InterruptedIOException {
+  private boolean isTaken(RequestSource source) throws InterruptedIOException {
     AppendEntriesRequestProto request;
     AppendEntriesReplyProto reply;
     try {
-      request = nextMessage(hasEntries);
+      request = source.next();
       reply = getServerRpc().appendEntries(request);
     } catch (InterruptedIOException e) {
       throw e;

@@ -139,6 +139,7 @@ public final class RaftRpcGuard implements InvocationHandler {
             "a snapshot of {} arrives",
             TermIndex.valueOf(chunk.getTermIndex()));
         snapshots.dropArrivals();
+        snapshots.requireRoom(chunk.getTermIndex().getIndex(), chunk.getTotalSize());
       }
       Object answer = Delegate.call(server, method, arguments);
       votes.sync();

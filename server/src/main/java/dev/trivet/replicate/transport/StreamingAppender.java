@@ -68,6 +68,7 @@ final class StreamingAppender extends CatchUpAppender {
   private final LearnerCatchUpFix learnerCatchUpFix;
   private final LogRetentionPin logRetentionPin;
   private final SnapshotDelivery snapshots;
+  private final ArchivedRequests archived;
 
   /** Ratis's guess of the follower's next index, used until the follower responds. */
   private final long guess;
@@ -104,6 +105,7 @@ final class StreamingAppender extends CatchUpAppender {
     this.learnerCatchUpFix = new LearnerCatchUpFix(division, leader, follower);
     this.logRetentionPin = new LogRetentionPin(division, follower);
     this.snapshots = new SnapshotDelivery(this, channel, logRetentionPin);
+    this.archived = new ArchivedRequests(this, channel);
     this.guess = follower.getNextIndex();
   }
 
@@ -152,6 +154,9 @@ final class StreamingAppender extends CatchUpAppender {
       return openingMillis;
     }
     SnapshotInfo snapshot = shouldInstallSnapshot();
+    if (snapshot != null && exchangeArchived(archived)) {
+      return 0;
+    }
     if (snapshot != null && !snapshots.isPausing()) {
       snapshots.deliver(snapshot);
       return 0;

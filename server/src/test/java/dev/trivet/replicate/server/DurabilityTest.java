@@ -366,6 +366,30 @@ final class DurabilityTest {
     assertThat(arrived).doesNotExist();
   }
 
+  @Test
+  void aSnapshotThatDoesNotFitIsRejectedBeforeAnythingIsWritten() throws Exception {
+    try (SnapshotDirectories snapshots = new SnapshotDirectories()) {
+      snapshots.init(storage);
+      RaftServer guarded =
+          RaftRpcGuard.guard(
+              server(
+                  _ -> {
+                    throw new IOException("it reached Ratis");
+                  }),
+              votes,
+              entries,
+              snapshots);
+      InstallSnapshotRequestProto.Builder huge = piece(0).toBuilder();
+      huge.getSnapshotChunkBuilder().setTotalSize(1L << 60);
+
+      assertThatThrownBy(() -> guarded.installSnapshot(huge.build()))
+          .hasMessageContaining("No space");
+      assertThat(snapshots.room().shortfallBytes()).isPositive();
+      assertThatThrownBy(() -> guarded.installSnapshot(piece(0))).hasMessage("it reached Ratis");
+      assertThat(snapshots.room().shortfallBytes()).isZero();
+    }
+  }
+
   private static InstallSnapshotRequestProto piece(int number) {
     return InstallSnapshotRequestProto.newBuilder()
         .setServerRequest(RaftRpcRequestProto.newBuilder().setReplyId(SELF.toByteString()))
