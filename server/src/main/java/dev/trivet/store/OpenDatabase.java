@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
@@ -27,6 +29,7 @@ import org.rocksdb.CompactionStyle;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -57,6 +60,29 @@ final class OpenDatabase implements OpenTables {
 
   /** Sorted runs of a table that are merged at once. */
   private static final int RUNS = 8;
+
+  /**
+   * The tables that grow with the files and objects. Their filters and indexes outgrow the cache,
+   * so they are stored in pieces: a miss then reads 4 KiB instead of the megabytes of a whole
+   * file's.
+   */
+  private static final Set<Table> PARTITIONED =
+      EnumSet.of(
+          Table.INODE,
+          Table.DENTRY,
+          Table.SLICE,
+          Table.XATTR,
+          Table.SAVED_ROW,
+          Table.OBJECT,
+          Table.OBJECT_VERSION,
+          Table.INLINE,
+          Table.PART,
+          Table.EXTENT,
+          Table.RESTORE,
+          Table.MISSING);
+
+  /** The manifest grows with each flush, and every checkpoint copies it. The default is 1 GiB. */
+  private static final long MAX_MANIFEST_BYTES = 8 << 20;
 
   private final Path directory;
   private final Consumer<? super TrivetException> onDamage;
@@ -108,13 +134,12 @@ final class OpenDatabase implements OpenTables {
         own(owned, new LRUCache(options.blockCacheBytes(), CACHE_SHARD_BITS, false, FOR_FILTERS));
     WriteBufferManager buffers = own(owned, new WriteBufferManager(options.memtableBytes(), cache));
     BloomFilter filter = own(owned, new BloomFilter(10));
-    BlockBasedTableConfig blocks =
-        new BlockBasedTableConfig()
-            .setBlockCache(cache)
-            .setCacheIndexAndFilterBlocks(true)
-            .setPinL0FilterAndIndexBlocksInCache(true)
-            .setFilterPolicy(filter)
-            .setFormatVersion(5);
+    BlockBasedTableConfig blocks = blocks(cache, filter);
+    BlockBasedTableConfig partitioned =
+        blocks(cache, filter)
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setPartitionFilters(true)
+            .setPinTopLevelIndexAndFilter(true);
     DBOptions database =
         own(
             owned,
@@ -132,12 +157,14 @@ final class OpenDatabase implements OpenTables {
                 .setParanoidChecks(true)
                 .setMaxBackgroundJobs(2)
                 .setMaxOpenFiles(options.maxOpenFiles())
+                .setMaxManifestFileSize(MAX_MANIFEST_BYTES)
                 .setKeepLogFileNum(2)
                 .setMaxLogFileSize(1 << 20)
                 .setWriteBufferManager(buffers));
     Map<Table, ColumnFamilyOptions> tables = new EnumMap<>(Table.class);
     for (Table table : Table.values()) {
-      tables.put(table, own(owned, family(table, blocks)));
+      tables.put(
+          table, own(owned, family(table, PARTITIONED.contains(table) ? partitioned : blocks)));
     }
     try {
       Files.createDirectories(directory);
@@ -361,6 +388,15 @@ final class OpenDatabase implements OpenTables {
     withoutLog.close();
     database.close();
     owned.reversed().forEach(RocksObject::close);
+  }
+
+  private static BlockBasedTableConfig blocks(Cache cache, BloomFilter filter) {
+    return new BlockBasedTableConfig()
+        .setBlockCache(cache)
+        .setCacheIndexAndFilterBlocks(true)
+        .setPinL0FilterAndIndexBlocksInCache(true)
+        .setFilterPolicy(filter)
+        .setFormatVersion(5);
   }
 
   private static ColumnFamilyOptions family(Table table, BlockBasedTableConfig blocks) {
