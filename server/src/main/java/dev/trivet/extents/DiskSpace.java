@@ -67,7 +67,21 @@ public final class DiskSpace {
    *
    * @param totalBytes 0 if the disk could not be measured
    */
-  public record Usage(long totalBytes, long freeBytes, long reserveBytes) {
+  public record Usage(long totalBytes, long freeBytes, long reserveBytes, Inodes inodes) {
+    public Usage(long totalBytes, long freeBytes, long reserveBytes) {
+      this(totalBytes, freeBytes, reserveBytes, Inodes.UNLIMITED);
+    }
+
+    /** The same disk, with no more free bytes than these inodes allow. */
+    public Usage limitedBy(Inodes measured) {
+      if (totalBytes == 0) {
+        return this;
+      }
+      long allowed =
+          measured.asFreeBytes(freeBytes - aboveHardLimit(), freeBytes - aboveSoftLimit());
+      return new Usage(totalBytes, Math.min(freeBytes, allowed), reserveBytes, measured);
+    }
+
     /** Negative below the limit. */
     public long aboveHardLimit() {
       if (totalBytes == 0) {
@@ -114,10 +128,11 @@ public final class DiskSpace {
   /** The file system that holds a directory. */
   public static DiskSpace of(Path directory, long reserveBytes) {
     File file = directory.toFile();
+    InodeGauge inodes = new InodeGauge(directory);
     return new DiskSpace(
         () -> {
           long free = file.getUsableSpace();
-          return new Usage(file.getTotalSpace(), free, reserveBytes);
+          return new Usage(file.getTotalSpace(), free, reserveBytes).limitedBy(inodes.measure());
         },
         System::nanoTime);
   }
@@ -158,8 +173,10 @@ public final class DiskSpace {
     if (usage.aboveHardLimit() < bytes && !fitsInReserve) {
       throw ErrorCode.NO_SPACE.exception(
           "the disk has "
-              + usage.freeBytes()
-              + " bytes free, which are reserved for keys and the log");
+              + (usage.inodes().areScarce()
+                  ? usage.inodes().free() + " inodes"
+                  : usage.freeBytes() + " bytes")
+              + " free, which are reserved for keys and the log");
     }
   }
 }

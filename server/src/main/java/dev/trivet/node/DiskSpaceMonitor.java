@@ -152,7 +152,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private boolean updateAlarm(boolean isRaised)
       throws InterruptedException, ExecutionException, TimeoutException {
     long live = store.size().live();
-    long usable = store.usableBytes();
+    long usable = disk.usage().inodes().areExhausted() ? 0 : store.usableBytes();
     if (!isRaised && limits.isExceeded(live, usable) && isInUse(self.id())) {
       LOG.warn(
           getMarker("SpaceWatch.no-space-the-store-holds-bytes-quota-the-disk-has-left-reser"),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.HandStampedLog;
+import dev.trivet.extents.Inodes;
 import dev.trivet.peer.Member;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.alarms.SpaceAlarms;
@@ -97,6 +98,20 @@ final class DiskSpaceMonitorTest {
     try (DiskSpaceMonitor diskSpaceMonitor =
         new DiskSpaceMonitor(log, () -> {}, () -> List.of(SELF), store, SELF, FULL, disk)) {
       assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
+    }
+
+    assertThat(alarms()).containsExactly(SELF.id());
+  }
+
+  @Test
+  void aDiskWithoutInodesRaisesTheAlarm() throws Exception {
+    DiskSpace disk =
+        new DiskSpace(
+            () -> new DiskSpace.Usage(1L << 40, 1L << 40, 1).limitedBy(new Inodes(1 << 20, 100)));
+    try (DiskSpaceMonitor monitor =
+        new DiskSpaceMonitor(
+            log, () -> {}, () -> List.of(SELF), store, SELF, new SpaceLimits(0, 1), disk)) {
+      monitor.round();
     }
 
     assertThat(alarms()).containsExactly(SELF.id());

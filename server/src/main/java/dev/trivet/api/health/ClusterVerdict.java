@@ -246,6 +246,14 @@ public final class ClusterVerdict {
           warning(
               Kind.MEMBER_DOWN, name + " is unreachable", "start " + name + ", or " + otherwise));
     }
+    if (member.getSnapshotShortfallBytes() > 0) {
+      return Optional.of(
+          warning(
+              Kind.MEMBER_BEHIND,
+              name + " has no room for the copy of the store that it needs to catch up",
+              "free at least %d MiB on its disk, or enlarge the disk"
+                  .formatted(Math.ceilDiv(member.getSnapshotShortfallBytes(), 1 << 20))));
+    }
     boolean isLagging = newestIndex - member.getAppliedIndex() > MAX_LAG_ENTRIES;
     if (isLagging || isCopying(member)) {
       return Optional.of(

@@ -1,5 +1,6 @@
 package dev.trivet.api.health;
 
+import dev.trivet.extents.Inodes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.backup.BackupResult;
@@ -59,6 +60,16 @@ final class Findings {
     }
     if (!low.isEmpty()) {
       findings.add(warning(Kind.DISK_LOW, "The " + disksAre(low) + " nearly full", FREE_SPACE));
+    }
+    for (MemberStatus member : status.getMembersList()) {
+      if (member.getDiskFreeInodes() < member.getDiskTotalInodes() / LOW_DISK_PARTS
+          || new Inodes(member.getDiskTotalInodes(), member.getDiskFreeInodes()).areScarce()) {
+        findings.add(
+            warning(
+                Kind.DISK_LOW,
+                "The disk of " + member.getName() + " is running out of inodes",
+                "check it with 'df -i', then delete files or enlarge the file system"));
+      }
     }
     return findings;
   }

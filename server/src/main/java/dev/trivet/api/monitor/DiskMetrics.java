@@ -21,6 +21,11 @@ record DiskMetrics(DiskSpace disk, RecentActivity recent) implements MetricSourc
     page.gauge("trivet_disk_size_bytes", "Size of the data disk.", usage.totalBytes());
     page.gauge("trivet_disk_free_bytes", "Free space on the data disk.", usage.freeBytes());
     page.gauge(
+        "trivet_disk_inodes",
+        "Inodes of the data disk; 0 without a limit.",
+        usage.inodes().total());
+    page.gauge("trivet_disk_free_inodes", "Free inodes of the data disk.", usage.inodes().free());
+    page.gauge(
         "trivet_disk_available_bytes",
         "Free space that volumes and blobs may still use.",
         available);

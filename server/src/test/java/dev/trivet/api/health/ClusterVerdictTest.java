@@ -28,6 +28,8 @@ final class ClusterVerdictTest {
           up up up up up       | OK       | you can lose any 2 servers now.
           up up up up down     | WARNING  | n5 is unreachable, but you can lose any one server now.
           up up up low-disk    | WARNING  | The disk of n4 is nearly full, but you can lose any one server now.
+          up few-inodes up     | WARNING  | The disk of n2 is running out of inodes, but
+          up no-room up        | WARNING  | you cannot lose a server now: n2 has no room for the copy of the store
           up up up waiting     | WARNING  | n4 is waiting to join, but
           up up down           | WARNING  | you cannot lose a server now: n3 is unreachable.
           up behind up         | WARNING  | you cannot lose a server now: n2 is catching up.
@@ -268,6 +270,8 @@ final class ClusterVerdictTest {
       case "stale-lost" -> up.setMissingExtents(3).setLostExtents(3).setAppliedIndex(49_990);
       case "scrub-lost" -> up.setScrubLostExtents(1);
       case "inconsistent" -> up.setScrubProblems(1);
+      case "few-inodes" -> up.setDiskTotalInodes(1_000_000).setDiskFreeInodes(90_000);
+      case "no-room" -> up.setSnapshotShortfallBytes(GIB);
       case "low-disk" -> up.setDiskAvailableBytes(5 * GIB);
       case "full" -> up.setDiskAvailableBytes(1 << 20);
       default -> throw new IllegalArgumentException(state);
