@@ -216,7 +216,7 @@ public final class ClientApi implements AutoCloseable {
             floors.membership(),
             floors.store(),
             floors.peers(),
-            floors.extents()::isHere);
+            floors.extents()::presentAmong);
     ClusterService cluster =
         new ClusterService(
             patient,

@@ -5,14 +5,17 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Folders;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -42,18 +45,13 @@ final class ExtentDirectory {
     this.disk = disk;
   }
 
-  /**
-   * Creates the directory if necessary and reports its extents. Removes incomplete files, and
-   * damaged ones that have an intact copy.
-   */
-  void load(Consumer<ExtentId> onIntact, Consumer<ExtentId> onDamaged) throws IOException {
+  /** Creates the directory if necessary. Lists no shard. */
+  void open() throws IOException {
     Files.createDirectories(root);
     try (Stream<Path> listed = Files.list(root)) {
       listed.filter(ExtentDirectory::isShard).forEach(shards::add);
     }
-    for (Path shard : shards) {
-      list(shard, onIntact, onDamaged);
-    }
+
     Folders.sync(root);
     Folders.sync(root.toAbsolutePath().resolve("..").normalize());
   }
@@ -64,6 +62,31 @@ final class ExtentDirectory {
 
   Path damaged(ExtentId id) {
     return shard(id).resolve(id + DAMAGED);
+  }
+
+  Path incomplete(ExtentId id) {
+    return shard(id).resolve(id + INTACT + PART);
+  }
+
+  /** Whether the directory has the intact file; false if the disk cannot tell. */
+  boolean hasIntact(ExtentId id) {
+    Path file = intact(id);
+    try {
+      // Not through Disk: the apply thread must not queue behind reads and writes.
+      return file.getFileSystem().provider().readAttributesIfExists(file, BasicFileAttributes.class)
+          != null;
+    } catch (IOException _) {
+      return isListed(id);
+    }
+  }
+
+  /** A file whose inode is unreadable still has to be set aside or unlinked. */
+  private boolean isListed(ExtentId id) {
+    try (DirectoryStream<Path> found = Files.newDirectoryStream(shard(id), intact(id)::equals)) {
+      return found.iterator().hasNext();
+    } catch (IOException | DirectoryIteratorException _) {
+      return false;
+    }
   }
 
   /** Throws {@link NoSuchFileException} if the intact file is known to be missing. */
@@ -142,45 +165,83 @@ final class ExtentDirectory {
     }
   }
 
-  private void list(Path shard, Consumer<ExtentId> onIntact, Consumer<ExtentId> onDamaged)
+  /**
+   * Reports the intact files of a partition, in no order.
+   *
+   * @return false if it stopped after {@code maxNames} names
+   */
+  boolean listIntact(int partition, long maxNames, Consumer<ExtentId> onIntact) throws IOException {
+    return disk.call(
+        () ->
+            list(
+                partition,
+                maxNames,
+                name -> {
+                  ExtentId id = id(name, partition, INTACT);
+                  if (id != null) {
+                    onIntact.accept(id);
+                  }
+                }));
+  }
+
+  /** Reports the incomplete and the damaged files of a partition, and logs unknown ones. */
+  void listLeftovers(int partition, Consumer<ExtentId> onIncomplete, Consumer<ExtentId> onDamaged)
       throws IOException {
-    List<Path> files;
-    try (Stream<Path> listed = Files.list(shard)) {
-      files = listed.toList();
+    var _ =
+        list(
+            partition,
+            Long.MAX_VALUE,
+            name -> {
+              ExtentId incomplete = id(name, partition, INTACT + PART);
+              ExtentId damaged = id(name, partition, DAMAGED);
+              if (incomplete != null) {
+                onIncomplete.accept(incomplete);
+              } else if (damaged != null) {
+                onDamaged.accept(damaged);
+              } else if (id(name, partition, INTACT) == null) {
+                LocalExtents.LOG.warn(
+                    getMarker("LocalExtents.is-none-of-ours-and-left-alone"),
+                    "ignoring the unknown file {}",
+                    shard(partition).resolve(name));
+              }
+            });
+  }
+
+  private boolean list(int partition, long maxNames, Consumer<String> onName) throws IOException {
+    Path shard = shard(partition);
+    if (!shards.contains(shard)) {
+      return true;
     }
-    List<ExtentId> damaged = new ArrayList<>();
-    for (Path file : files) {
-      String name = String.valueOf(file.getFileName());
-      ExtentId id = id(name, shard);
-      if (id == null) {
-        LocalExtents.LOG.warn(
-            getMarker("LocalExtents.is-none-of-ours-and-left-alone"),
-            "ignoring the unknown file {}",
-            file);
-      } else if (name.endsWith(PART)) {
-        Files.delete(file);
-      } else if (name.endsWith(INTACT)) {
-        onIntact.accept(id);
-      } else if (name.endsWith(DAMAGED)) {
-        damaged.add(id);
+    try (DirectoryStream<Path> listed = Files.newDirectoryStream(shard)) {
+      Iterator<Path> names = listed.iterator();
+      for (long count = 0; count < maxNames && names.hasNext(); count++) {
+        onName.accept(String.valueOf(names.next().getFileName()));
       }
-    }
-    for (ExtentId id : damaged) {
-      if (files.contains(intact(id))) {
-        Files.deleteIfExists(damaged(id));
-      } else {
-        onDamaged.accept(id);
-      }
+      return !names.hasNext();
+    } catch (NoSuchFileException _) {
+      // The next extent creates it again.
+      shards.remove(shard);
+      return true;
+    } catch (DirectoryIteratorException e) {
+      throw new IOException("failed to list " + shard, e);
     }
   }
 
-  /** Returns null unless the name is that of an extent file in the right directory. */
-  private static @Nullable ExtentId id(String name, Path shard) {
-    if (name.matches("[0-9a-f]{" + ID_DIGITS + "}\\.(extent|extent\\.part|damaged)")
-        && name.startsWith(String.valueOf(shard.getFileName()))) {
-      return ExtentId.parse(name.substring(0, ID_DIGITS));
+  /** Returns null unless the name is an id of this partition followed by the suffix. */
+  private static @Nullable ExtentId id(String name, int partition, String suffix) {
+    if (name.length() != ID_DIGITS + suffix.length() || !name.endsWith(suffix)) {
+      return null;
     }
-    return null;
+    for (int i = 0; i < ID_DIGITS; i++) {
+      if (!HexFormat.isHexDigit(name.charAt(i)) || Character.isUpperCase(name.charAt(i))) {
+        return null;
+      }
+    }
+    ExtentId id =
+        new ExtentId(
+            HexFormat.fromHexDigitsToLong(name, 0, ID_DIGITS / 2),
+            HexFormat.fromHexDigitsToLong(name, ID_DIGITS / 2, ID_DIGITS));
+    return id.partition() == partition ? id : null;
   }
 
   private static boolean isShard(Path path) {
@@ -188,6 +249,10 @@ final class ExtentDirectory {
   }
 
   private Path shard(ExtentId id) {
-    return root.resolve(id.toString().substring(0, 2));
+    return shard(id.partition());
+  }
+
+  private Path shard(int partition) {
+    return root.resolve(HexFormat.of().toHexDigits((byte) partition));
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.placement.Room;
@@ -17,6 +16,8 @@ import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -84,9 +85,10 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
     }
     ExtentStatResponse.Builder found = ExtentStatResponse.newBuilder();
     try {
-      for (ByteString bytes : request.getIdsList()) {
-        ExtentId id = ExtentId.of(bytes);
-        found.addPresent(local.isHere(id));
+      List<ExtentId> ids = request.getIdsList().stream().map(ExtentId::of).toList();
+      Set<ExtentId> present = local.presentAmong(ids);
+      for (ExtentId id : ids) {
+        found.addPresent(present.contains(id));
         if (request.getWithHolds()) {
           found.addHeld(local.isHeld(id));
         }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,11 @@ public interface ExtentStorage {
 
   /** Whether this node's disk holds the extent. Does not block. */
   boolean isHere(ExtentId id);
+
+  /** Those of the extents for which {@link #isHere} holds. Use it for long lists. */
+  default Set<ExtentId> presentAmong(List<ExtentId> ids) {
+    return ids.stream().filter(this::isHere).collect(Collectors.toSet());
+  }
 
   /**
    * The sizes of those extents that some node stores; 0 if that node does not report the size.

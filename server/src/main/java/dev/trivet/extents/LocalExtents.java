@@ -4,21 +4,26 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.ExtentIndex.Copy;
 import dev.trivet.state.ExtentPresence;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,25 +37,25 @@ import org.slf4j.LoggerFactory;
  * <p>Invariant: {@link #isHere} is true only while an extent's file is complete and fsynced,
  * including its directory entry.
  *
- * <p>Thread-safe. The ids are indexed in memory, at about 80 bytes each.
+ * <p>Thread-safe. Its memory does not depend on the number of extents: see {@link ExtentIndex}.
  */
 public final class LocalExtents implements ExtentPresence, AutoCloseable {
   static final Logger LOG = LoggerFactory.getLogger(LocalExtents.class);
 
-  /** The shared token of all files found at startup. A replacement file gets its own token. */
-  private static final Copy FOUND_AT_START = new Copy(0);
+  private static final int MAX_SOUGHT = 10_000;
 
   private final ExtentDirectory files;
   private final Disk disk = new Disk();
   private final DiskSpace space;
 
-  /**
-   * The local extents, each with a token of its file, so that a reader that finds damage in a file
-   * that was replaced meanwhile does not set the new one aside.
-   */
-  private final ConcurrentNavigableMap<ExtentId, Copy> here = new ConcurrentSkipListMap<>();
+  private final ExtentIndex index;
 
-  private final Set<ExtentId> arriving = ConcurrentHashMap.newKeySet();
+  /** The partitions whose damaged files are all in {@link #setAside}. */
+  private final Set<Integer> tidied = ConcurrentHashMap.newKeySet();
+
+  /** See {@link #noteSought}. */
+  private final BlockingQueue<ExtentId> sought = new LinkedBlockingQueue<>(MAX_SOUGHT);
+
   private final Set<ExtentId> setAside = ConcurrentHashMap.newKeySet();
 
   /** The number of readers that hold each extent. Changed under {@link #renaming}. */
@@ -63,19 +68,10 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private volatile IntSupplier featureLevel = () -> 0;
   private volatile boolean isClosed;
 
-  /** The token of a file. Not a record: tokens are compared by identity. */
-  private static final class Copy {
-    /** 0 if only the file knows it. */
-    final long sizeBytes;
-
-    Copy(long sizeBytes) {
-      this.sizeBytes = sizeBytes;
-    }
-  }
-
   private LocalExtents(Path folder, DiskSpace space) {
     this.space = space;
     this.files = new ExtentDirectory(folder, disk);
+    this.index = new ExtentIndex(files);
   }
 
   /**
@@ -85,19 +81,90 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * @throws IOException if the directory cannot be created, listed or written
    */
   public static LocalExtents open(Path folder) throws IOException {
-    return open(folder, DiskSpace.UNKNOWN);
+    LocalExtents extents = open(folder, DiskSpace.UNKNOWN);
+    extents.tidy(() -> false);
+    return extents;
   }
 
-  /** Like {@link #open(Path)}, but extents are rejected at the hard limit of this disk. */
+  /**
+   * Opens the directory for a node, without listing its files; the node's {@link MissingFetcher}
+   * does that in the background. Extents are rejected at the hard limit of this disk.
+   */
   public static LocalExtents open(Path folder, DiskSpace space) throws IOException {
     LocalExtents extents = new LocalExtents(folder, space);
-    extents.files.load(id -> extents.here.put(id, FOUND_AT_START), extents.setAside::add);
+    extents.files.open();
     return extents;
+  }
+
+  /**
+   * Removes the incomplete files that the previous process left, and finds its damaged ones. Lists
+   * only the partitions that no earlier call has finished.
+   */
+  void tidy(BooleanSupplier isCancelled) throws IOException {
+    for (int partition = 0; partition < Layout.PARTITIONS; partition++) {
+      if (!tidied.contains(partition) && !isCancelled.getAsBoolean()) {
+        files.listLeftovers(partition, this::removeIncomplete, this::adoptDamaged);
+        tidied.add(partition);
+      }
+    }
+  }
+
+  private void removeIncomplete(ExtentId id) {
+    if (!index.beginArrival(id)) {
+      return;
+    }
+    try {
+      Files.deleteIfExists(files.incomplete(id));
+    } catch (IOException e) {
+      LOG.warn(
+          getMarker("LocalExtents.incomplete-file-stays"),
+          "{} could not be removed",
+          files.incomplete(id),
+          e);
+    } finally {
+      index.gaveUp(id);
+    }
+  }
+
+  private void adoptDamaged(ExtentId id) {
+    setAside.add(id);
+    removeDamaged(id);
   }
 
   @Override
   public boolean isHere(ExtentId id) {
-    return here.containsKey(id);
+    return index.find(id) != null;
+  }
+
+  /** Those of the extents that are here. For many neighboring ids, cheaper than {@link #isHere}. */
+  public Set<ExtentId> presentAmong(Collection<ExtentId> ids) {
+    Set<ExtentId> present = index.presentAmong(ids);
+    for (ExtentId id : ids) {
+      Copy token = present.contains(id) ? null : index.cached(id);
+      if (token != null) {
+        if (files.hasIntact(id)) {
+          present.add(id);
+        } else if (Files.notExists(files.intact(id))) {
+          setAsideVanished(id, token);
+        }
+      }
+    }
+    return present;
+  }
+
+  /**
+   * Records that an extent was expected here and is absent, so that it is fetched if its file has
+   * vanished. Beyond a limit, that is left to the daily comparison with the disk.
+   */
+  void noteSought(ExtentId id) {
+    var _ = sought.offer(id);
+  }
+
+  /** Returns and forgets what {@link #noteSought} has recorded. */
+  Set<ExtentId> takeSought() {
+    Set<ExtentId> taken = new HashSet<>();
+    sought.drainTo(taken);
+    return taken;
   }
 
   /** Selects the format of new files by the cluster's feature level; until then, the oldest. */
@@ -112,11 +179,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   /** The disk that holds the extents. */
   public DiskSpace space() {
     return space;
-  }
-
-  /** How many extents are here. */
-  public int count() {
-    return here.size();
   }
 
   /** The number of extents whose file failed a check and has not been replaced. */
@@ -143,7 +205,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private <T> T read(ExtentId id, Reading<T> reading, boolean keepOpen) {
     // Read before the file is opened: a later token could belong to a replacement file.
-    Copy token = here.get(id);
+    Copy token = index.find(id);
     if (token == null) {
       return readSetAside(id, reading);
     }
@@ -161,7 +223,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
         return reading.from(reader);
       }
     } catch (NoSuchFileException _) {
-      setAside(id, token, "the file of extent " + id + " has vanished");
+      setAsideVanished(id, token);
       return readSetAside(id, reading);
     } catch (IOException e) {
       throw Disk.failure("reading extent " + id, e);
@@ -185,7 +247,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     OpenExtents.Entry entry = open.find(id);
     if (entry == null) {
       entry = open.add(id, ExtentReader.open(disk, files.intact(id), id));
-      if (isClosed || !token.equals(here.get(id))) {
+      if (isClosed || !index.isCurrent(id, token)) {
         // Deleted or set aside meanwhile, and that eviction may have come before the entry.
         open.evict(id);
       }
@@ -195,7 +257,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private <T> T readSetAside(ExtentId id, Reading<T> reading) {
     // It may have been repaired since the caller checked.
-    if (!setAside.contains(id) && !isHere(id)) {
+    if (tidied.contains(id.partition()) && !setAside.contains(id) && !isHere(id)) {
       throw absent(id);
     }
     try (ExtentReader reader = openSetAside(id)) {
@@ -212,6 +274,9 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       return ExtentReader.open(disk, files.damaged(id), id);
     } catch (NoSuchFileException _) {
       // An intact copy may just have replaced it.
+      if (!isHere(id)) {
+        throw absent(id);
+      }
       return ExtentReader.open(disk, files.intact(id), id);
     }
   }
@@ -230,14 +295,12 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     if (isClosed) {
       throw ErrorCode.STOPPING.exception();
     }
-    if (!arriving.add(id)) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("extent " + id + " is being written already");
+    if (!index.beginArrival(id)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "extent " + id + (isHere(id) ? " is here already" : " is being written already"));
     }
     boolean isBegun = false;
     try {
-      if (isHere(id)) {
-        throw ErrorCode.INVALID_ARGUMENT.exception("extent " + id + " is here already");
-      }
       space.requireRoom(1, mayUseReserve);
       files.createShard(id);
       ExtentWriter writer = ExtentWriter.create(this, disk, id, files.intact(id), beganMillis);
@@ -246,14 +309,14 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       return writer;
     } finally {
       if (!isBegun) {
-        arriving.remove(id);
+        index.gaveUp(id);
       }
     }
   }
 
   /** The size of an extent; 0 if it is not here or its file cannot be read. */
   long size(ExtentId id) {
-    Copy copy = here.get(id);
+    Copy copy = index.find(id);
     if (copy == null) {
       return 0;
     }
@@ -271,7 +334,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   /** Whether the extent's file is being written now. */
   public boolean isArriving(ExtentId id) {
-    return arriving.contains(id);
+    return index.isArriving(id);
   }
 
   /** Keeps extents from {@link #deleteUnlessHeld} until it is closed. */
@@ -318,19 +381,14 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   void delete(ExtentId id) {
     renaming.lock();
     try {
-      Copy arrival = here.remove(id);
+      index.beginRemoval(id);
       open.evict(id);
-      try {
-        files.delete(id);
-      } catch (IOException e) {
-        if (arrival != null) {
-          // A later round must find it.
-          here.put(id, arrival);
-        }
-        throw Disk.failure("deleting extent " + id, e);
-      }
+      files.delete(id);
       setAside.remove(id);
+    } catch (IOException e) {
+      throw Disk.failure("deleting extent " + id, e);
     } finally {
+      index.endRemoval(id);
       renaming.unlock();
     }
   }
@@ -344,14 +402,27 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   }
 
   /**
-   * The ids of local extents, in ascending order.
+   * The ids of local extents, in ascending order. Each call lists whole directories, so pages
+   * should be large.
    *
    * @param after the exclusive lower bound; null for none
    */
   public List<ExtentId> ids(@Nullable ExtentId after, int limit) {
-    NavigableSet<ExtentId> all = here.navigableKeySet();
-    NavigableSet<ExtentId> rest = after == null ? all : all.tailSet(after, false);
-    return rest.stream().limit(limit).toList();
+    List<ExtentId> ids = new ArrayList<>();
+    int partition = after == null ? 0 : after.partition();
+    for (; partition < Layout.PARTITIONS && ids.size() < limit; partition++) {
+      ids.addAll(idsIn(partition, after, limit - ids.size()));
+    }
+    return ids;
+  }
+
+  /** Like {@link #ids}, for one partition. */
+  public List<ExtentId> idsIn(int partition, @Nullable ExtentId after, int limit) {
+    try {
+      return index.page(partition, after, limit);
+    } catch (IOException e) {
+      throw Disk.failure("listing the extents of partition " + partition, e);
+    }
   }
 
   /** The ids of extents that were set aside and have not been replaced. */
@@ -369,8 +440,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   void arrived(ExtentId id, long sizeBytes) {
     // A damaged predecessor may still be open.
     open.evict(id);
-    here.put(id, new Copy(sizeBytes));
-    arriving.remove(id);
+    index.arrived(id, sizeBytes);
     if (setAside.contains(id)) {
       removeDamaged(id);
     }
@@ -395,7 +465,11 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   }
 
   void gaveUp(ExtentId id) {
-    arriving.remove(id);
+    index.gaveUp(id);
+  }
+
+  private void setAsideVanished(ExtentId id, Copy token) {
+    setAside(id, token, "the file of extent " + id + " has vanished");
   }
 
   /**
@@ -406,7 +480,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private void setAside(ExtentId id, Copy token, @Nullable String why) {
     renaming.lock();
     try {
-      if (!token.equals(here.get(id)) || !files.markDamaged(id)) {
+      if (!index.isCurrent(id, token) || !files.markDamaged(id)) {
         return;
       }
       LOG.error(
@@ -415,8 +489,9 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
           why);
       setAside.add(id);
       // Last: this admits an intact copy, which must not be the file that is renamed.
-      here.remove(id);
+      index.beginRemoval(id);
       open.evict(id);
+      index.endRemoval(id);
     } finally {
       renaming.unlock();
     }

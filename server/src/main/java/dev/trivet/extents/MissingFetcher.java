@@ -10,7 +10,9 @@ import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.store.Store;
+import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,9 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
 
   private static final int MAX_LOST = 10_000;
 
+  /** One partition is compared with the disk this often, and so each of them daily. */
+  private static final long COMPARISON_NANOS = TimeUnit.MINUTES.toNanos(5);
+
   private final LocalExtents local;
   private final MissingRows rows;
   private final Placement placement;
@@ -89,6 +94,11 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   /** The partitions that this node held in the last round. Confined to the thread. */
   private BitSet compared = new BitSet();
 
+  /** When the last routine comparison ran, and for which partition. Confined to the thread. */
+  private long comparedNanos;
+
+  private int comparedPartition;
+
   /** When a failed extent may be retried, on the monotonic clock. */
   private record Pause(long untilNanos, long lengthNanos) {}
 
@@ -108,6 +118,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     this.rows = new MissingRows(local, placement);
     this.copier = new ExtentCopier(local, placement, this::noteLost, _ -> {});
     this.nanoClock = nanoClock;
+    this.comparedNanos = nanoClock.getAsLong();
   }
 
   public void start() {
@@ -130,8 +141,6 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
    * On a node that lags, it may count extents that the others have deleted. Thread-safe.
    */
   public long lostCount() {
-    lost.removeIf(
-        id -> local.isHere(id) || rows.referencedSize(id) == null || !placement.belongsHere(id));
     return lost.size();
   }
 
@@ -157,10 +166,11 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   @Override
   public void onApplied(Applied applied) {
     for (Change change : applied.changes()) {
-      if (change instanceof Change.LayoutChanged
+      if (change instanceof Change.ExtentReleased(var id)) {
+        lost.remove(id);
+      } else if (change instanceof Change.LayoutChanged
           || (change instanceof Change.ExtentReferenced(var id) && !local.isHere(id))) {
         wake();
-        return;
       }
     }
   }
@@ -208,7 +218,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private void roundOrLog() throws InterruptedException {
     try {
       round();
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       // Keep the thread alive; the next round retries.
       var _ = asked.incrementAndGet();
       if (isClosing) {
@@ -221,14 +231,19 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     }
   }
 
-  private void round() throws InterruptedException {
+  private void round() throws IOException, InterruptedException {
+    local.tidy(() -> isClosing);
     // Read first, so that a snapshot installed meanwhile triggers another comparison.
     long now = asked.get();
     BitSet held = placement.heldPartitions();
     // A partition that has just moved here may lack extents that no member could supply.
     held.stream()
         .filter(partition -> looked != now || !compared.get(partition))
+        .takeWhile(_ -> !isClosing)
         .forEach(rows::reconcile);
+    if (isClosing) {
+      return;
+    }
     compared = held;
     looked = now;
     rows.noteDamaged();
@@ -236,13 +251,19 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
       // A layout later in the log may give this node only a share, at a limited rate.
       return;
     }
+    rows.noteSought();
+    lost.removeIf(
+        id -> rows.referencedSize(id) == null || !placement.belongsHere(id) || local.isHere(id));
     long nanos = nanoClock.getAsLong();
+    maybeCompareNext(held, nanos);
     pauses.values().removeIf(pause -> nanos - pause.untilNanos > PAUSE_MEMORY_NANOS);
     ExtentId after = null;
     List<ExtentId> page;
     // If a snapshot is installed meanwhile, reconcile before the rest of a long table.
     do {
       page = rows.page(after, PAGE);
+      long fetchedBefore = fetched.get();
+      long failedBefore = failed.get();
       for (ExtentId id : page) {
         if (isClosing) {
           return;
@@ -250,7 +271,24 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
         consider(id);
         after = id;
       }
+      if (pauses.size() >= MAX_PAUSES
+          && fetched.get() == fetchedBefore
+          && failed.get() - failedBefore > PAGE / 2) {
+        // The disk is full or the others are down, and these extents have no backoff of their own.
+        TimeUnit.NANOSECONDS.sleep(FIRST_PAUSE_NANOS);
+      }
     } while (page.size() == PAGE && isReconciled());
+  }
+
+  /** Finds the files that have vanished and that nothing reads. */
+  private void maybeCompareNext(BitSet held, long nanos) {
+    if (nanos - comparedNanos >= COMPARISON_NANOS) {
+      comparedNanos = nanos;
+      comparedPartition = (comparedPartition + 1) % Layout.PARTITIONS;
+      if (held.get(comparedPartition)) {
+        rows.reconcile(comparedPartition);
+      }
+    }
   }
 
   private void consider(ExtentId id) throws InterruptedException {

@@ -11,8 +11,8 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MissingRows {
   private static final byte[] PRESENT = {1};
-  private static final int STEP = 1000;
+  private static final int STEP = 20_000;
 
   private final LocalExtents local;
   private final Store store;
@@ -57,17 +57,7 @@ final class MissingRows {
 
   /** Counts only the partitions that this node holds. */
   long count() {
-    BitSet held = placement.heldPartitions();
-    long count = 0;
-    try (ReadView view = store.view();
-        Cursor cursor = view.scan(Table.MISSING, new byte[0], null)) {
-      while (cursor.next()) {
-        if (held.get(Byte.toUnsignedInt(cursor.key()[0]))) {
-          count++;
-        }
-      }
-    }
-    return count;
+    return placement.heldPartitions().stream().mapToLong(store::missingRows).sum();
   }
 
   void remove(ExtentId id) {
@@ -100,8 +90,9 @@ final class MissingRows {
       try (ReadView view = store.view()) {
         step = ObjectQueries.referencedInPartition(view, partition, after, STEP);
       }
+      Set<ExtentId> present = local.presentAmong(step);
       for (ExtentId id : step) {
-        if (!local.isHere(id)) {
+        if (!present.contains(id)) {
           put(id);
         }
         after = id;
@@ -123,6 +114,15 @@ final class MissingRows {
       if (record.getReferences() == 0) {
         var _ = local.deleteUnlessHeld(id);
       } else if (placement.belongsHere(id)) {
+        put(id);
+      }
+    }
+  }
+
+  /** Adds rows for the referenced extents that a read or a scrub did not find. */
+  void noteSought() {
+    for (ExtentId id : local.takeSought()) {
+      if (!local.isHere(id) && referencedSize(id) != null && placement.belongsHere(id)) {
         put(id);
       }
     }

@@ -203,6 +203,9 @@ public final class QuorumExtents implements ExtentStorage {
         before = delivery.next;
         failures.clear();
         boolean isWhole = local.isHere(id);
+        if (!isWhole && placement.wasHeldHere(id)) {
+          local.noteSought(id);
+        }
         if ((isWhole && readHere(id, delivery, end, failures))
             || delivery.next == end
             || readElsewhere(id, delivery, end, failures)
@@ -321,6 +324,11 @@ public final class QuorumExtents implements ExtentStorage {
   @Override
   public boolean isHere(ExtentId id) {
     return local.isHere(id);
+  }
+
+  @Override
+  public Set<ExtentId> presentAmong(List<ExtentId> ids) {
+    return local.presentAmong(ids);
   }
 
   @Override

@@ -43,7 +43,7 @@ public final class Scrubber implements AutoCloseable {
   private static final long HEALING_SECONDS = 1;
   private static final long MAX_HEALING_SECONDS = 600;
   private static final long CLOSE_SECONDS = 5;
-  private static final int PAGE = 500;
+  private static final int PAGE = 10_000;
 
   private final LocalExtents local;
   private final BooleanSupplier isReconciled;
@@ -221,6 +221,7 @@ public final class Scrubber implements AutoCloseable {
    */
   public OptionalLong verify(ExtentId id, long bytesPerSecond) {
     if (!local.isHere(id)) {
+      local.noteSought(id);
       return OptionalLong.empty();
     }
     try {

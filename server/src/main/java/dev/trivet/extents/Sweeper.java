@@ -267,14 +267,12 @@ public final class Sweeper implements AutoCloseable {
   private List<Orphan> orphans() {
     // The pages below do not include damaged extents.
     List<Orphan> orphans = new ArrayList<>(orphansOf(local.damaged()));
-    int looked = 0;
-    List<ExtentId> page;
-    do {
-      page = local.ids(passed, PAGE);
-      orphans.addAll(orphansOf(page));
-      looked += page.size();
-      passed = page.size() == PAGE ? page.getLast() : null;
-    } while (passed != null && looked < FILES_A_ROUND);
+    List<ExtentId> files = local.ids(passed, FILES_A_ROUND);
+    files.stream()
+        .gather(Gatherers.windowFixed(PAGE))
+        .map(this::orphansOf)
+        .forEach(orphans::addAll);
+    passed = files.size() == FILES_A_ROUND ? files.getLast() : null;
     return orphans;
   }
 

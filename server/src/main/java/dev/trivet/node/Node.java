@@ -242,7 +242,7 @@ public final class Node implements AutoCloseable {
     duties.start();
     journals.start();
     closer.add(RootPasswordReset.task(folder, replica, store)).start();
-    CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::isHere);
+    CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::presentAmong);
     closer.add(new Admissions(replica, replica, copies, store)).start();
     closer
         .add(

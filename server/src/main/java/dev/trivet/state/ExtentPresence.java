@@ -7,7 +7,7 @@ import dev.trivet.store.Rows;
 /**
  * Whether this node holds an extent's bytes. The result only decides whether a row goes into the
  * node-local table of missing extents, never what a command does. Called on the apply thread, so it
- * must not do I/O.
+ * must do no more I/O than to look up one file's name.
  */
 @FunctionalInterface
 public interface ExtentPresence {

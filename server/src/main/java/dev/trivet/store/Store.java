@@ -32,6 +32,7 @@ public final class Store implements AutoCloseable {
   private final StoreOptions options;
   private final StoreLocation storeLocation;
   private final ReadViews views;
+  private final MissingCounts missing = new MissingCounts();
   private volatile OpenTables open;
 
   /** The cache for the currently open tables. Confined to the apply thread. */
@@ -124,7 +125,8 @@ public final class Store implements AutoCloseable {
   private long write(Batch batch, @Nullable LogPosition position) {
     OpenTables target = open;
     RowHash.Sum sum = new RowHash.Sum(writtenHash);
-    try (OpenTables.Writes writes = target.begin()) {
+    try (OpenTables.Writes writes = target.begin();
+        MissingCounts.Update counts = missing.begin(target.newest())) {
       for (Table table : Table.values()) {
         batch.forEachChanged(
             table,
@@ -137,6 +139,7 @@ public final class Store implements AutoCloseable {
               } else {
                 writes.put(table, key, now);
               }
+              counts.note(table, key, now != null);
               recent.committed(table, key, now);
             });
       }
@@ -146,6 +149,7 @@ public final class Store implements AutoCloseable {
         StoreMetadata.writeEnd(writes, position, sum.value(), views.isPinned());
       }
       writes.commit();
+      counts.committed();
     } catch (StoreException e) {
       recent = new RowCache(target.newest(), options.rowCacheBytes());
       throw new StoreException("writing the entry after " + applied.index() + " failed", e);
@@ -252,14 +256,22 @@ public final class Store implements AutoCloseable {
 
   private void writeLocal(Table table, byte[] key, byte @Nullable [] value) {
     requireLocal(table);
-    try (OpenTables.Writes writes = open.begin()) {
+    try (OpenTables.Writes writes = open.begin();
+        MissingCounts.Update counts = missing.begin(open.newest())) {
+      counts.note(table, key, value != null);
       if (value == null) {
         writes.delete(table, key);
       } else {
         writes.put(table, key, value);
       }
       writes.commit();
+      counts.committed();
     }
+  }
+
+  /** The number of rows in {@link Table#MISSING} whose key begins with this byte. Reads nothing. */
+  public long missingRows(int firstByte) {
+    return missing.of(firstByte);
   }
 
   /** Makes all committed batches durable. */
@@ -383,6 +395,7 @@ public final class Store implements AutoCloseable {
     stateHash = StoreMetadata.hash(rows);
     writtenHash = stateHash;
     isWhole = StoreMetadata.isWhole(rows);
+    missing.load(rows);
   }
 
   private void dropLocalRows() {

@@ -11,6 +11,7 @@ import dev.trivet.store.Folders;
 import dev.trivet.store.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -82,7 +83,7 @@ final class MissingFetcherTest {
     Folders.deleteTree(extents);
     nodes.start(2);
     ExtentNode fresh = nodes.node(2);
-    assertThat(fresh.local.count()).isZero();
+    assertThat(fresh.local.ids(null, 1)).isEmpty();
 
     fresh.fetcher.start();
 
@@ -242,6 +243,33 @@ final class MissingFetcherTest {
     node.fetcher.close();
     node.fetcher.onRestored();
     assertThat(node.extents.missingCount()).isPositive();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"read", "scrub", "routine comparison"})
+  void aFileThatVanishesWhileItIsNotCachedIsFetchedAgain(String foundBy) throws IOException {
+    ExtentId id = new ExtentId(1L << 56, foundBy.length());
+    nodes.running().forEach(node -> Bytes.store(node.local, id, PAYLOAD));
+    nodes.commit(
+        Extent.newBuilder().setId(id.toByteString()).setSizeBytes(PAYLOAD.length).build(), 1000);
+    restartAll();
+    ExtentNode node = nodes.node(0);
+    AtomicLong nanos = new AtomicLong();
+    try (MissingFetcher fetcher = new MissingFetcher(node.local, node.placement, nanos::get);
+        Scrubber scrubber =
+            new Scrubber(node.local, () -> true, InstantSource.system(), new Random(1))) {
+      fetcher.start();
+      await().atMost(PATIENCE).until(fetcher::isReconciled);
+      Files.delete(node.file(id));
+
+      switch (foundBy) {
+        case "read" -> node.extents.read(id, 0, 100, new Bytes.Collected());
+        case "scrub" -> assertThat(scrubber.verify(id, 1 << 30)).isEmpty();
+        default -> nanos.set(Duration.ofMinutes(5).toNanos());
+      }
+
+      await().atMost(PATIENCE).until(() -> node.local.isHere(id));
+    }
   }
 
   /** No fetcher runs then. */

@@ -83,7 +83,7 @@ final class SpreadExtentsTest {
     outsider.fetcher.start();
     await().until(() -> nodes.copies(id) == 3 && outsider.extents.missingCount() == 0);
     assertThat(read(3, id)).isEqualTo(PAYLOAD);
-    assertThat(outsider.local.count()).isZero();
+    assertThat(outsider.local.ids(null, 1)).isEmpty();
   }
 
   @Test

@@ -266,7 +266,7 @@ final class SweeperTest {
     second.close();
     sweeper.sweepGarbage();
     sweeper.sweepOrphans();
-    assertThat(local.count()).isZero();
+    assertThat(local.ids(null, 1)).isEmpty();
   }
 
   @Test

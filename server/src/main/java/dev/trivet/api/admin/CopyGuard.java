@@ -16,7 +16,8 @@ import dev.trivet.store.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,22 +42,28 @@ public final class CopyGuard {
   private final Membership membership;
   private final Store store;
   private final PeerNetwork peers;
-  private final Predicate<ExtentId> isHere;
+  private final Function<List<ExtentId>, Set<ExtentId>> presentAmong;
 
   /**
-   * @param isHere whether this node's disk holds an extent
+   * Checks begin after this id and wrap around; null for the lowest. A new member fetches in the
+   * order of ids, so a repeated check fails at once if it begins where the last one failed.
+   */
+  private volatile @Nullable ExtentId resumeAfter;
+
+  /**
+   * @param presentAmong selects the extents that this node's disk holds
    */
   public CopyGuard(
       CommandLog log,
       Membership membership,
       Store store,
       PeerNetwork peers,
-      Predicate<ExtentId> isHere) {
+      Function<List<ExtentId>, Set<ExtentId>> presentAmong) {
     this.log = log;
     this.membership = membership;
     this.store = store;
     this.peers = peers;
-    this.isHere = isHere;
+    this.presentAmong = presentAmong;
   }
 
   /**
@@ -68,7 +75,7 @@ public final class CopyGuard {
     Layout layout = layout();
     int partitions = layout == null ? 0 : layout.countStoredBy(name);
     if (partitions > 0 && !leaving.isEmpty() && !isForced) {
-      ExtentCensus census = new ExtentCensus(peers, isHere, leaving);
+      ExtentCensus census = new ExtentCensus(peers, presentAmong, leaving);
       var _ = census.holders(List.of());
       if (census.silent().isEmpty()) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -135,13 +142,13 @@ public final class CopyGuard {
   }
 
   private List<String> check(CopyRule rule, List<Member> members, boolean isForced) {
-    Shortage shortage = new Shortage(rule, new ExtentCensus(peers, isHere, members));
+    Shortage shortage = new Shortage(rule, new ExtentCensus(peers, presentAmong, members));
     examineAll(shortage, isForced);
     long deadline = System.nanoTime() + GRACE.toNanos();
     while (!shortage.isEmpty() && !shortage.isOverflowing() && System.nanoTime() - deadline < 0) {
       pause();
       List<ExtentId> remaining = stillReferenced(shortage.ids());
-      shortage = new Shortage(rule, new ExtentCensus(peers, isHere, members));
+      shortage = new Shortage(rule, new ExtentCensus(peers, presentAmong, members));
       shortage.examine(remaining);
     }
     if (!shortage.isEmpty() && !isForced) {
@@ -152,22 +159,40 @@ public final class CopyGuard {
 
   /** A rejection needs no exact count, and is repeated often while a new member fetches. */
   private void examineAll(Shortage shortage, boolean needsExactCount) {
-    ExtentId after = null;
-    while (true) {
+    ExtentId first = resumeAfter;
+    boolean isComplete =
+        examineRange(shortage, first, null, needsExactCount)
+            && (first == null || examineRange(shortage, null, first, needsExactCount));
+    if (!isComplete) {
+      shortage.markPartial();
+    }
+  }
+
+  /** Examines the ids above one and up to another; null is no bound. False if it stopped early. */
+  private boolean examineRange(
+      Shortage shortage,
+      @Nullable ExtentId begin,
+      @Nullable ExtentId end,
+      boolean needsExactCount) {
+    ExtentId after = begin;
+    while (needsExactCount || !shortage.isOverflowing()) {
       List<ExtentId> page;
       try (ReadView view = store.view()) {
-        page = ObjectQueries.referencedExtents(view, after, ExtentCensus.MAX_IDS);
+        page =
+            ObjectQueries.referencedExtents(view, after, ExtentCensus.MAX_IDS).stream()
+                .filter(id -> end == null || id.compareTo(end) <= 0)
+                .toList();
+      }
+      if (shortage.isEmpty()) {
+        resumeAfter = after;
       }
       shortage.examine(page);
       if (page.size() < ExtentCensus.MAX_IDS) {
-        return;
-      }
-      if (shortage.isOverflowing() && !needsExactCount) {
-        shortage.markPartial();
-        return;
+        return true;
       }
       after = page.getLast();
     }
+    return false;
   }
 
   private List<ExtentId> stillReferenced(List<ExtentId> ids) {

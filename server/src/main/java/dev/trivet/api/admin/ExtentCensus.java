@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,13 +34,16 @@ final class ExtentCensus {
   private static final long RESPONSE_SECONDS = 2;
 
   private final PeerNetwork peers;
-  private final Predicate<ExtentId> isHere;
+  private final Function<List<ExtentId>, Set<ExtentId>> presentAmong;
   private final List<Member> members;
   private final Set<Member> silent = new HashSet<>();
 
-  ExtentCensus(PeerNetwork peers, Predicate<ExtentId> isHere, List<Member> members) {
+  ExtentCensus(
+      PeerNetwork peers,
+      Function<List<ExtentId>, Set<ExtentId>> presentAmong,
+      List<Member> members) {
     this.peers = peers;
-    this.isHere = isHere;
+    this.presentAmong = presentAmong;
     this.members = members;
   }
 
@@ -60,7 +63,7 @@ final class ExtentCensus {
     Map<Member, Future<ExtentStatResponse>> calls = new HashMap<>();
     for (Member member : members) {
       if (member.id() == peers.self().id()) {
-        record(member, ids.stream().map(isHere::test).toList(), holders);
+        record(member, ids.stream().map(presentAmong.apply(ids)::contains).toList(), holders);
       } else if (!silent.contains(member)) {
         calls.put(
             member,

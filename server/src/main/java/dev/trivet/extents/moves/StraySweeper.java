@@ -94,7 +94,7 @@ final class StraySweeper {
   }
 
   private List<ExtentId> page(int partition, @Nullable ExtentId after) {
-    return within(partition, local.ids(after, PAGE));
+    return local.idsIn(partition, after, PAGE);
   }
 
   private static List<ExtentId> within(int partition, List<ExtentId> ids) {

@@ -222,6 +222,13 @@ public final class Placement {
         || layout.partition(id.partition()).holders().contains(network.self().name());
   }
 
+  /** Whether this node holds an extent's partition in the layout that was read last. */
+  public boolean wasHeldHere(ExtentId id) {
+    Layout layout = latest;
+    return layout == null
+        || layout.partition(id.partition()).holders().contains(network.self().name());
+  }
+
   /** Whether this node holds or is receiving an extent's partition. */
   public boolean belongsHere(ExtentId id) {
     Layout layout = layout();
