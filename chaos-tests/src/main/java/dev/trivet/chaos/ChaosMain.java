@@ -90,6 +90,16 @@ public final class ChaosMain {
           new Subcommand(
               "growth", "bench.Growth", "KEYS DIR", "measure a cluster with millions of keys"),
           new Subcommand(
+              "generate",
+              "large.Generator",
+              "COUNT NODES DIR",
+              "build data directories with millions of files and objects"),
+          new Subcommand(
+              "large",
+              "large.LargeBench",
+              "COUNT COUNT3 DIR",
+              "measure one node on generated data, and replace one of three"),
+          new Subcommand(
               "metadata",
               "bench.MetadataCost",
               "COUNT DIR",

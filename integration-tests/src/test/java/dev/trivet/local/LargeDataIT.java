@@ -1,0 +1,38 @@
+package dev.trivet.local;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.chaos.large.DataSet;
+import dev.trivet.chaos.large.OneNodeRun;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The short form of the benchmark {@code large}. Its steps fail on any error or wrong byte. */
+@Tag("system")
+final class LargeDataIT {
+  private static final List<String> SMALL_HEAP =
+      List.of("-Xmx96m", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError");
+
+  @TempDir Path folder;
+
+  @Test
+  void aNodeAndItsMaintenanceWorkInASmallHeapThatDoesNotGrowWithTheExtents() throws Exception {
+    double smallMebibytes;
+    try (OneNodeRun small =
+        new OneNodeRun(new DataSet(10_000), folder.resolve("small"), SMALL_HEAP)) {
+      small.start();
+      smallMebibytes = requireNonNull(small.figures().rows().get(OneNodeRun.LIVE_HEAP));
+    }
+    try (OneNodeRun large =
+        new OneNodeRun(new DataSet(100_000), folder.resolve("large"), SMALL_HEAP)) {
+      large.start();
+      // An index on the heap, at 60 bytes for each extent, would add 2.6 MiB.
+      assertThat(large.figures().rows().get(OneNodeRun.LIVE_HEAP)).isLessThan(smallMebibytes + 2);
+      large.work();
+    }
+  }
+}
