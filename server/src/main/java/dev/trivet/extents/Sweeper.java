@@ -76,7 +76,9 @@ public final class Sweeper implements AutoCloseable {
   private static final int PAGE = 500;
 
   /** The files checked per round. With more files, a full pass takes several rounds. */
-  private static final int FILES_A_ROUND = 50_000;
+  private static final int FILES_A_ROUND = 5_000;
+
+private static final int LOW_SPACE_FILES_A_ROUND = 50_000;
 
   private final LocalExtents local;
   private final Store store;
@@ -267,12 +269,13 @@ public final class Sweeper implements AutoCloseable {
   private List<Orphan> orphans() {
     // The pages below do not include damaged extents.
     List<Orphan> orphans = new ArrayList<>(orphansOf(local.damaged()));
-    List<ExtentId> files = local.ids(passed, FILES_A_ROUND);
+    int limit = local.space().usage().isLow() ? LOW_SPACE_FILES_A_ROUND : FILES_A_ROUND;
+List<ExtentId> files = local.ids(passed, limit);
     files.stream()
         .gather(Gatherers.windowFixed(PAGE))
         .map(this::orphansOf)
         .forEach(orphans::addAll);
-    passed = files.size() == FILES_A_ROUND ? files.getLast() : null;
+    passed = files.size() == limit ? files.getLast() : null;
     return orphans;
   }
 

@@ -62,7 +62,7 @@ final class OpenDatabase implements OpenTables {
   private static final int RUNS = 8;
 
   /**
-   * The tables that grow with the files and objects. Their filters and indexes outgrow the cache,
+   * The tables that grow with the files and objects, besides those that are created on write. Their filters and indexes outgrow the cache,
    * so they are stored in pieces: a miss then reads 4 KiB instead of the megabytes of a whole
    * file's.
    */
@@ -71,15 +71,7 @@ final class OpenDatabase implements OpenTables {
           Table.INODE,
           Table.DENTRY,
           Table.SLICE,
-          Table.XATTR,
-          Table.SAVED_ROW,
-          Table.OBJECT,
-          Table.OBJECT_VERSION,
-          Table.INLINE,
-          Table.PART,
-          Table.EXTENT,
-          Table.RESTORE,
-          Table.MISSING);
+          Table.OBJECT, Table.INLINE, Table.EXTENT, Table.MISSING);
 
   /** The manifest grows with each flush, and every checkpoint copies it. The default is 1 GiB. */
   private static final long MAX_MANIFEST_BYTES = 8 << 20;
@@ -164,7 +156,7 @@ final class OpenDatabase implements OpenTables {
     Map<Table, ColumnFamilyOptions> tables = new EnumMap<>(Table.class);
     for (Table table : Table.values()) {
       tables.put(
-          table, own(owned, family(table, PARTITIONED.contains(table) ? partitioned : blocks)));
+          table, own(owned, family(table, PARTITIONED.contains(table) || table.isCreatedOnWrite() ? partitioned : blocks)));
     }
     try {
       Files.createDirectories(directory);

@@ -294,11 +294,13 @@ public final class ReplicatedState extends BaseStateMachine {
   public long takeSnapshot() throws IOException {
     gathered.clear();
     try {
-      long purgeIndex = retention.purgeIndex(snapshots.write(state.store()).index());
       RaftServer.Division started = division;
-      if (started != null && state.featureLevel() >= FeatureLevel.LARGE_DATA) {
-        retention.archive(snapshots.archive(), started, purgeIndex, snapshots.newestBytes());
+      if (started == null || state.featureLevel() < FeatureLevel.LARGE_DATA) {
+        return retention.purgeIndex(snapshots.write(state.store()).index());
       }
+      LogPosition position = snapshots.write(state.store(), retention.maxHeldEntries());
+      long purgeIndex = retention.purgeIndex(position.index());
+      retention.archive(snapshots.archive(), started, purgeIndex, snapshots.newestBytes());
       return purgeIndex;
     } catch (IOException | RuntimeException e) {
       if (snapshots.isBeingReplaced()) {

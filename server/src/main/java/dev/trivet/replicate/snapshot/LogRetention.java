@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,6 +32,9 @@ public final class LogRetention {
   /** The retained log takes one part in this many of the disk at most. */
   private static final long DISK_PARTS = 32;
 
+/** With the default size, a transfer holds {@link #MAX_ENTRIES} more. */
+private static final long HELD_ENTRY_BYTES = 4 << 10;
+
   private final long maxBytes;
   private final AtomicBoolean purgesAll = new AtomicBoolean();
   private @Nullable Path directory;
@@ -46,6 +50,11 @@ public final class LogRetention {
    */
   public LogRetention(long maxBytes) {
     this.maxBytes = maxBytes;
+  }
+
+  /** How many entries may pile up on Ratis's heap during a transfer, if they can be archived. */
+  public long maxHeldEntries() {
+    return maxBytes == 0 ? Long.MAX_VALUE : maxBytes / HELD_ENTRY_BYTES;
   }
 
   /** Sets the directory that holds the segments. */
@@ -115,10 +124,10 @@ public final class LogRetention {
         .getCommitInfos()
         .forEach(
             info -> known.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex()));
-    return Stream.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
+    Stream.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
         .flatMap(role -> division.getRaftConf().getAllPeers(role).stream())
-        .mapToLong(peer -> known.getOrDefault(peer.getId(), -1L))
-        .min()
-        .orElse(-1);
+        .forEach(peer -> known.putIfAbsent(peer.getId(), -1L));
+    // On the leader, this includes a node that is being added.
+    return Collections.min(known.values());
   }
 }

@@ -15,6 +15,8 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * place when it is complete. Ratis installs a received snapshot by swapping the parent directory.
  *
  * <p>No checkpoint is written or removed from the start of a transfer until the receiver has caught
- * up; see {@link LogRetentionPin}.
+ * up; see {@link LogRetentionPin}. If that takes too many entries, checkpoints resume, and the {@link LogArchive} keeps the log instead.
  */
 public final class SnapshotDirectories implements StateMachineStorage, AutoCloseable {
   /** A complete checkpoint. */
@@ -89,6 +91,10 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   private boolean isBeingReplaced;
 
   private final AtomicInteger holds = new AtomicInteger();
+  
+  /** The checkpoints that were written despite a hold, after the last one was taken. */
+  private final Set<Path> unheld = ConcurrentHashMap.newKeySet();
+
   private final SnapshotRoom room = new SnapshotRoom();
 
   /** Null before {@link #init}. */
@@ -149,6 +155,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** Retains the checkpoints while the newest one is sent to a follower. */
   Hold hold() {
     holds.incrementAndGet();
+unheld.clear();
     AtomicBoolean isOpen = new AtomicBoolean(true);
     return () -> {
       if (isOpen.getAndSet(false)) {
@@ -231,8 +238,13 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
    * entry. Called on the apply thread.
    */
   public LogPosition write(Store store) throws IOException {
+    return write(store, Long.MAX_VALUE);
+  }
+
+  /** The same, but a hold delays the checkpoint by at most this many entries. */
+  public LogPosition write(Store store, long maxHeldEntries) throws IOException {
     SnapshotInfo held = holds.get() > 0 ? getLatestSnapshot() : null;
-    if (held != null) {
+    if (held != null && store.applied().index() - held.getIndex() <= maxHeldEntries) {
       return new LogPosition(held.getTerm(), held.getIndex());
     }
     Path parent = folder();
@@ -245,7 +257,8 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     Folders.deleteTree(unfinished);
     store.checkpoint(unfinished);
     Path target = parent.resolve(nameOf(position));
-    Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+    if (held != null) { unheld.add(target); }
+Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
     Folders.sync(parent);
     lookAgain();
     return position;
@@ -347,7 +360,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   @Override
   public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
     ThrottledDeleter opened = throttledDeleter;
-    if (holds.get() > 0 || opened == null) {
+    if ((holds.get() > 0 && unheld.isEmpty()) || opened == null) {
       return;
     }
     List<Checkpoint> all = all();
@@ -355,7 +368,9 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     Instant young = Instant.now().minus(MIN_AGE);
     try {
       for (Checkpoint old : all.subList(0, Math.max(0, all.size() - kept))) {
-        if (Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young)) {
+        boolean isHeld = holds.get() > 0 && !unheld.contains(old.folder());
+if (!isHeld && Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young)) {
+unheld.remove(old.folder());
           opened.remove(old.folder());
         }
       }

@@ -20,13 +20,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A follower returns after Ratis has purged the entries that it lacks. */
-@Tag("system")
+
 final class ArchiveCatchUpTest {
   private static final ReplicaTimings TIMINGS =
       new ReplicaTimings(0, 128 << 10, 32 << 10, Duration.ofMillis(300), Duration.ofSeconds(30));
@@ -35,7 +36,7 @@ final class ArchiveCatchUpTest {
   @TempDir Path folder;
 
   @Test
-  void itCatchesUpFromTheArchiveOfARestartedLeaderWhichThenDropsIt() throws Exception {
+  @Tag("system") void itCatchesUpFromTheArchiveOfARestartedLeaderWhichThenDropsIt() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
       for (Node node : List.copyOf(cluster.nodes)) {
@@ -55,7 +56,7 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  void itGetsASnapshotIfTheStoreIsSmallerThanTheLogThatItMissed() throws Exception {
+  @Tag("long") void itGetsASnapshotIfTheStoreIsSmallerThanTheLogThatItMissed() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 0);
       write(cluster.leader(), 200);
@@ -65,7 +66,7 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  void itGetsASnapshotIfTheArchiveIsDamaged() throws Exception {
+  @Tag("long") void itGetsASnapshotIfTheArchiveIsDamaged() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
       assertThat(archived(cluster)).isNotEmpty();
@@ -82,7 +83,7 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  void nothingIsArchivedBeforeTheUpgradeIsFinalized() throws Exception {
+  @Tag("long") void nothingIsArchivedBeforeTheUpgradeIsFinalized() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       var _ = leaveBehind(cluster, FeatureLevel.LARGE_DATA - 1, 4);
 
@@ -90,9 +91,31 @@ final class ArchiveCatchUpTest {
     }
   }
 
-  /** Fills the store, stops a follower, and writes until the others have purged what it lacks. */
-  private Member leaveBehind(Cluster cluster, int level, int storeMebibytes) throws Exception {
-    Node leader = cluster.leader();
+  @Test
+  @Tag("system")
+  void aLongTransferNeitherKeepsTheLogOnTheHeapNorIsRepeated() throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder, TIMINGS)) {
+      Node leader = cluster.leader();
+      fill(leader, FeatureLevel.LARGE_DATA, 4);
+      await().until(() -> leader.division().getStateMachine().getLatestSnapshot() != null);
+      Node added = cluster.newcomer("n1", leader);
+      Path arrivals = RaftFiles.group(cluster.folderOf(added.self), Node.CLUSTER).resolve("tmp");
+      CompletableFuture<Void> addition;
+      // The last chunk waits for this lock.
+      synchronized (added.division().getStateMachine().getStateMachineStorage()) {
+        addition = leader.replica.add("n1");
+        await().until(() -> Files.exists(arrivals));
+        writeUntilPurged(leader, List.of(leader));
+      }
+      get(addition);
+
+      cluster.awaitApplied(leader.store.applied().index());
+      assertThat(added.store.stateHash()).isEqualTo(leader.store.stateHash());
+      assertThat(added.restored).hasValue(1);
+    }
+  }
+
+  private void fill(Node leader, int level, int storeMebibytes) throws Exception {
     var _ =
         get(
             leader.replica.propose(
@@ -103,19 +126,25 @@ final class ArchiveCatchUpTest {
       PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes(8)).setValue(bytes(1 << 20));
       var _ = get(leader.replica.propose(Command.newBuilder().setPut(put).build()));
     }
-    write(leader, 1);
-    long known = leader.store.applied().index();
-    cluster.awaitApplied(known);
+    }
+
+  /** Fills the store, stops a follower, and writes until the others have purged what it lacks. */
+  private Member leaveBehind(Cluster cluster, int level, int storeMebibytes) throws Exception {
+    Node leader = cluster.leader();
+    fill(leader, level, storeMebibytes);
+    cluster.awaitApplied(leader.store.applied().index());
     Node away = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
     cluster.stop(away);
-    await()
-        .until(
-            () -> {
-              write(leader, 64);
-              return cluster.nodes.stream()
-                  .allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
-            });
+    writeUntilPurged(leader, cluster.nodes);
     return away.self;
+  }
+
+  private void writeUntilPurged(Node leader, List<Node> nodes) {
+    long known = leader.store.applied().index();
+    await().until(() -> {
+      write(leader, 64);
+      return nodes.stream().allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
+    });
   }
 
   private int snapshotsToCatchUp(Cluster cluster, Member away) throws Exception {
