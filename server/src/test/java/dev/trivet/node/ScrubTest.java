@@ -88,6 +88,8 @@ final class ScrubTest {
     try (InProcessCluster cluster = new InProcessCluster(directory, 3)) {
       StoredSamples samples = new StoredSamples(cluster.channel("n1"));
       samples.createBucket();
+      // Ratis ignores the vote of a node whose log is still empty.
+      new StoredSamples(cluster.channel("n2")).createBucket();
       cluster.stop("n3");
       samples.putBlob("short");
       cluster.blockExtents("n3");
