@@ -45,6 +45,9 @@ public final class Scrubber implements AutoCloseable {
   private static final long CLOSE_SECONDS = 5;
   private static final int PAGE = 10_000;
 
+  /** Shorter rests are added up, because a sleep takes far longer than a small extent is worth. */
+  private static final long MIN_REST_NANOS = 1_000_000;
+
   private final LocalExtents local;
   private final BooleanSupplier isReconciled;
   private final InstantSource clock;
@@ -52,6 +55,7 @@ public final class Scrubber implements AutoCloseable {
   private final Pace pace;
   private final AtomicLong passes = new AtomicLong();
   private final AtomicLong readBytes = new AtomicLong();
+  private final AtomicLong owedNanos = new AtomicLong();
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("extent-scrubber").daemon().factory());
@@ -243,7 +247,11 @@ public final class Scrubber implements AutoCloseable {
   private void rest(int bytes, long bytesPerSecond) {
     readBytes.addAndGet(bytes);
     try {
-      TimeUnit.NANOSECONDS.sleep(TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond);
+      if (owedNanos.addAndGet(TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond) >= MIN_REST_NANOS) {
+        TimeUnit.NANOSECONDS.sleep(owedNanos.getAndSet(0));
+      } else if (Thread.interrupted()) {
+        throw new InterruptedException("the scrub was stopped");
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
