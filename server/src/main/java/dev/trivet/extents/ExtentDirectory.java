@@ -209,7 +209,7 @@ final class ExtentDirectory {
 
   private boolean list(int partition, long maxNames, Consumer<String> onName) throws IOException {
     Path shard = shard(partition);
-    if (!shards.contains(shard)) {
+    if (!shards.contains(shard) && !Files.isDirectory(shard)) {
       return true;
     }
     try (DirectoryStream<Path> listed = Files.newDirectoryStream(shard)) {
