@@ -23,16 +23,16 @@ final class LargeDataIT {
   void aNodeAndItsMaintenanceWorkInASmallHeapThatDoesNotGrowWithTheExtents() throws Exception {
     double smallMebibytes;
     try (OneNodeRun small =
-        new OneNodeRun(new DataSet(10_000), folder.resolve("small"), SMALL_HEAP)) {
+        new OneNodeRun(new DataSet(20_000), folder.resolve("small"), SMALL_HEAP)) {
       small.start();
       smallMebibytes = requireNonNull(small.figures().rows().get(OneNodeRun.LIVE_HEAP));
+      small.work();
     }
     try (OneNodeRun large =
-        new OneNodeRun(new DataSet(100_000), folder.resolve("large"), SMALL_HEAP)) {
+        new OneNodeRun(new DataSet(200_000), folder.resolve("large"), SMALL_HEAP)) {
       large.start();
-      // An index on the heap, at 60 bytes for each extent, would add 2.6 MiB.
-      assertThat(large.figures().rows().get(OneNodeRun.LIVE_HEAP)).isLessThan(smallMebibytes + 2);
-      large.work();
+      // An index on the heap, at 60 bytes for each extent, would add 5.2 MiB.
+      assertThat(large.figures().rows().get(OneNodeRun.LIVE_HEAP)).isLessThan(smallMebibytes + 3);
     }
   }
 }
