@@ -78,7 +78,7 @@ public final class Sweeper implements AutoCloseable {
   /** The files checked per round. With more files, a full pass takes several rounds. */
   private static final int FILES_A_ROUND = 5_000;
 
-private static final int LOW_SPACE_FILES_A_ROUND = 50_000;
+  private static final int LOW_SPACE_FILES_A_ROUND = 50_000;
 
   private final LocalExtents local;
   private final Store store;
@@ -270,7 +270,7 @@ private static final int LOW_SPACE_FILES_A_ROUND = 50_000;
     // The pages below do not include damaged extents.
     List<Orphan> orphans = new ArrayList<>(orphansOf(local.damaged()));
     int limit = local.space().usage().isLow() ? LOW_SPACE_FILES_A_ROUND : FILES_A_ROUND;
-List<ExtentId> files = local.ids(passed, limit);
+    List<ExtentId> files = local.ids(passed, limit);
     files.stream()
         .gather(Gatherers.windowFixed(PAGE))
         .map(this::orphansOf)

@@ -62,16 +62,19 @@ final class OpenDatabase implements OpenTables {
   private static final int RUNS = 8;
 
   /**
-   * The tables that grow with the files and objects, besides those that are created on write. Their filters and indexes outgrow the cache,
-   * so they are stored in pieces: a miss then reads 4 KiB instead of the megabytes of a whole
-   * file's.
+   * The tables that grow with the files and objects, besides those that are created on write. Their
+   * filters and indexes outgrow the cache, so they are stored in pieces: a miss then reads 4 KiB
+   * instead of the megabytes of a whole file's.
    */
   private static final Set<Table> PARTITIONED =
       EnumSet.of(
           Table.INODE,
           Table.DENTRY,
           Table.SLICE,
-          Table.OBJECT, Table.INLINE, Table.EXTENT, Table.MISSING);
+          Table.OBJECT,
+          Table.INLINE,
+          Table.EXTENT,
+          Table.MISSING);
 
   /** The manifest grows with each flush, and every checkpoint copies it. The default is 1 GiB. */
   private static final long MAX_MANIFEST_BYTES = 8 << 20;
@@ -156,7 +159,12 @@ final class OpenDatabase implements OpenTables {
     Map<Table, ColumnFamilyOptions> tables = new EnumMap<>(Table.class);
     for (Table table : Table.values()) {
       tables.put(
-          table, own(owned, family(table, PARTITIONED.contains(table) || table.isCreatedOnWrite() ? partitioned : blocks)));
+          table,
+          own(
+              owned,
+              family(
+                  table,
+                  PARTITIONED.contains(table) || table.isCreatedOnWrite() ? partitioned : blocks)));
     }
     try {
       Files.createDirectories(directory);

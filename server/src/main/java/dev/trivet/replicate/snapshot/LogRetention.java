@@ -32,8 +32,8 @@ public final class LogRetention {
   /** The retained log takes one part in this many of the disk at most. */
   private static final long DISK_PARTS = 32;
 
-/** With the default size, a transfer holds {@link #MAX_ENTRIES} more. */
-private static final long HELD_ENTRY_BYTES = 4 << 10;
+  /** With the default size, a transfer holds {@link #MAX_ENTRIES} more. */
+  private static final long HELD_ENTRY_BYTES = 4 << 10;
 
   private final long maxBytes;
   private final AtomicBoolean purgesAll = new AtomicBoolean();

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * place when it is complete. Ratis installs a received snapshot by swapping the parent directory.
  *
  * <p>No checkpoint is written or removed from the start of a transfer until the receiver has caught
- * up; see {@link LogRetentionPin}. If that takes too many entries, checkpoints resume, and the {@link LogArchive} keeps the log instead.
+ * up; see {@link LogRetentionPin}. If that takes too many entries, checkpoints resume, and the
+ * {@link LogArchive} keeps the log instead.
  */
 public final class SnapshotDirectories implements StateMachineStorage, AutoCloseable {
   /** A complete checkpoint. */
@@ -91,7 +92,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   private boolean isBeingReplaced;
 
   private final AtomicInteger holds = new AtomicInteger();
-  
+
   /** The checkpoints that were written despite a hold, after the last one was taken. */
   private final Set<Path> unheld = ConcurrentHashMap.newKeySet();
 
@@ -155,7 +156,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** Retains the checkpoints while the newest one is sent to a follower. */
   Hold hold() {
     holds.incrementAndGet();
-unheld.clear();
+    unheld.clear();
     AtomicBoolean isOpen = new AtomicBoolean(true);
     return () -> {
       if (isOpen.getAndSet(false)) {
@@ -257,8 +258,10 @@ unheld.clear();
     Folders.deleteTree(unfinished);
     store.checkpoint(unfinished);
     Path target = parent.resolve(nameOf(position));
-    if (held != null) { unheld.add(target); }
-Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+    if (held != null) {
+      unheld.add(target);
+    }
+    Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
     Folders.sync(parent);
     lookAgain();
     return position;
@@ -369,8 +372,8 @@ Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
     try {
       for (Checkpoint old : all.subList(0, Math.max(0, all.size() - kept))) {
         boolean isHeld = holds.get() > 0 && !unheld.contains(old.folder());
-if (!isHeld && Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young)) {
-unheld.remove(old.folder());
+        if (!isHeld && Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young)) {
+          unheld.remove(old.folder());
           opened.remove(old.folder());
         }
       }

@@ -52,7 +52,8 @@ final class ArchivedRequests {
     long next = follower.getNextIndex();
     long start = appender.getRaftLog().getStartIndex();
     if (next > start
-        || (appender.getLeaderState().isFollowerBootstrapping(follower) && !follower.hasAttemptedToInstallSnapshot())
+        || (appender.getLeaderState().isFollowerBootstrapping(follower)
+            && !follower.hasAttemptedToInstallSnapshot())
         || !archive().covers(next - 1, start - 1)) {
       return null;
     }

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A follower returns after Ratis has purged the entries that it lacks. */
-
 final class ArchiveCatchUpTest {
   private static final ReplicaTimings TIMINGS =
       new ReplicaTimings(0, 128 << 10, 32 << 10, Duration.ofMillis(300), Duration.ofSeconds(30));
@@ -36,7 +35,8 @@ final class ArchiveCatchUpTest {
   @TempDir Path folder;
 
   @Test
-  @Tag("system") void itCatchesUpFromTheArchiveOfARestartedLeaderWhichThenDropsIt() throws Exception {
+  @Tag("system")
+  void itCatchesUpFromTheArchiveOfARestartedLeaderWhichThenDropsIt() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
       for (Node node : List.copyOf(cluster.nodes)) {
@@ -56,7 +56,8 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  @Tag("long") void itGetsASnapshotIfTheStoreIsSmallerThanTheLogThatItMissed() throws Exception {
+  @Tag("long")
+  void itGetsASnapshotIfTheStoreIsSmallerThanTheLogThatItMissed() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 0);
       write(cluster.leader(), 200);
@@ -66,7 +67,8 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  @Tag("long") void itGetsASnapshotIfTheArchiveIsDamaged() throws Exception {
+  @Tag("long")
+  void itGetsASnapshotIfTheArchiveIsDamaged() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
       assertThat(archived(cluster)).isNotEmpty();
@@ -83,7 +85,8 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  @Tag("long") void nothingIsArchivedBeforeTheUpgradeIsFinalized() throws Exception {
+  @Tag("long")
+  void nothingIsArchivedBeforeTheUpgradeIsFinalized() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
       var _ = leaveBehind(cluster, FeatureLevel.LARGE_DATA - 1, 4);
 
@@ -126,7 +129,7 @@ final class ArchiveCatchUpTest {
       PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes(8)).setValue(bytes(1 << 20));
       var _ = get(leader.replica.propose(Command.newBuilder().setPut(put).build()));
     }
-    }
+  }
 
   /** Fills the store, stops a follower, and writes until the others have purged what it lacks. */
   private Member leaveBehind(Cluster cluster, int level, int storeMebibytes) throws Exception {
@@ -141,10 +144,13 @@ final class ArchiveCatchUpTest {
 
   private void writeUntilPurged(Node leader, List<Node> nodes) {
     long known = leader.store.applied().index();
-    await().until(() -> {
-      write(leader, 64);
-      return nodes.stream().allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
-    });
+    await()
+        .until(
+            () -> {
+              write(leader, 64);
+              return nodes.stream()
+                  .allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
+            });
   }
 
   private int snapshotsToCatchUp(Cluster cluster, Member away) throws Exception {
