@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.io.ByteArrays;
+import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.extents.io.DirectWriter;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.state.entry.ExtentId;

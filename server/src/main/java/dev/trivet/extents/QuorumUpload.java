@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.io.ByteArrays;
+import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;

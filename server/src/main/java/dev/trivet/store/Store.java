@@ -3,6 +3,7 @@ package dev.trivet.store;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.store.counts.RowCounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -32,7 +33,10 @@ public final class Store implements AutoCloseable {
   private final StoreOptions options;
   private final StoreLocation storeLocation;
   private final ReadViews views;
-  private final MissingCounts missing = new MissingCounts();
+
+  /** The rows of {@link Table#MISSING} in the open tables. */
+  private volatile RowCounts missing = new RowCounts();
+
   private volatile OpenTables open;
 
   /** The cache for the currently open tables. Confined to the apply thread. */
@@ -126,7 +130,7 @@ public final class Store implements AutoCloseable {
     OpenTables target = open;
     RowHash.Sum sum = new RowHash.Sum(writtenHash);
     try (OpenTables.Writes writes = target.begin();
-        MissingCounts.Update counts = missing.begin(target.newest())) {
+        RowCounts.Update counts = missing.begin(this::isMissing)) {
       for (Table table : Table.values()) {
         batch.forEachChanged(
             table,
@@ -139,7 +143,9 @@ public final class Store implements AutoCloseable {
               } else {
                 writes.put(table, key, now);
               }
-              counts.note(table, key, now != null);
+              if (table == Table.MISSING) {
+                counts.note(key, now != null);
+              }
               recent.committed(table, key, now);
             });
       }
@@ -257,8 +263,10 @@ public final class Store implements AutoCloseable {
   private void writeLocal(Table table, byte[] key, byte @Nullable [] value) {
     requireLocal(table);
     try (OpenTables.Writes writes = open.begin();
-        MissingCounts.Update counts = missing.begin(open.newest())) {
-      counts.note(table, key, value != null);
+        RowCounts.Update counts = missing.begin(this::isMissing)) {
+      if (table == Table.MISSING) {
+        counts.note(key, value != null);
+      }
       if (value == null) {
         writes.delete(table, key);
       } else {
@@ -395,7 +403,17 @@ public final class Store implements AutoCloseable {
     stateHash = StoreMetadata.hash(rows);
     writtenHash = stateHash;
     isWhole = StoreMetadata.isWhole(rows);
-    missing.load(rows);
+    RowCounts counted = new RowCounts();
+    try (Cursor cursor = rows.scan(Table.MISSING, new byte[0], null)) {
+      while (cursor.next()) {
+        counted.addExisting(cursor.key());
+      }
+    }
+    missing = counted;
+  }
+
+  private boolean isMissing(byte[] key) {
+    return open.newest().get(Table.MISSING, key) != null;
   }
 
   private void dropLocalRows() {

@@ -1,4 +1,4 @@
-package dev.trivet.extents;
+package dev.trivet.extents.io;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Counts a file system's inodes with statvfs(3), for which the JDK has no method. Thread-safe. */
-final class InodeGauge {
+public final class InodeGauge {
   // The size of struct statvfs on 64-bit Linux, and the offsets of f_files and f_favail.
   private static final int STRUCT_BYTES = 112;
   private static final int TOTAL_OFFSET = 40;
@@ -22,13 +22,13 @@ final class InodeGauge {
 
   private final MemorySegment path;
 
-  InodeGauge(Path directory) {
+  public InodeGauge(Path directory) {
     byte[] name =
         (directory + "\0").getBytes(Charset.forName(System.getProperty("native.encoding")));
     this.path = Arena.ofAuto().allocateFrom(ValueLayout.JAVA_BYTE, name);
   }
 
-  Inodes measure() {
+  public Inodes measure() {
     if (STATVFS == null) {
       return Inodes.UNLIMITED;
     }

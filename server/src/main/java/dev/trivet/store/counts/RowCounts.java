@@ -1,43 +1,36 @@
-package dev.trivet.store;
+package dev.trivet.store.counts;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number of rows in {@link Table#MISSING}, by the first byte of their keys. The apply thread
- * and the table's owner both write it, so a write holds a lock from its first lookup to its commit.
+ * The number of rows in a node-local table, by the first byte of their keys. The apply thread and
+ * the table's owner both write it, so a write holds a lock from its first lookup to its commit.
  *
  * <p>Thread-safe. Reading a count never waits.
  */
-final class MissingCounts {
+public final class RowCounts {
   private static final int PREFIXES = 256;
 
   private final AtomicLongArray counts = new AtomicLongArray(PREFIXES);
   private final ReentrantLock writing = new ReentrantLock();
 
-  /** Counts the rows of tables that nothing writes yet. */
-  void load(Rows rows) {
-    long[] found = new long[PREFIXES];
-    try (Cursor cursor = rows.scan(Table.MISSING, new byte[0], null)) {
-      while (cursor.next()) {
-        found[prefix(cursor.key())]++;
-      }
-    }
-    for (int prefix = 0; prefix < PREFIXES; prefix++) {
-      counts.set(prefix, found[prefix]);
-    }
+  /** Counts a row that exists already. Only for use before the first write. */
+  public void addExisting(byte[] key) {
+    counts.incrementAndGet(prefix(key));
   }
 
-  long of(int prefix) {
+  public long of(int prefix) {
     return counts.get(prefix);
   }
 
   /** Begins a write that names each key at most once. */
-  Update begin(Rows newest) {
-    return new Update(newest);
+  public Update begin(Predicate<byte[]> isStored) {
+    return new Update(isStored);
   }
 
   private static int prefix(byte[] key) {
@@ -45,38 +38,35 @@ final class MissingCounts {
   }
 
   /** The changes of one write. Confined to its thread. */
-  final class Update implements AutoCloseable {
-    private final Rows newest;
+  public final class Update implements AutoCloseable {
+    private final Predicate<byte[]> isStored;
 
     /** Null until the write touches the table; the lock is held from then on. */
     private @Nullable Map<Integer, Integer> changes;
 
-    private Update(Rows newest) {
-      this.newest = newest;
+    private Update(Predicate<byte[]> isStored) {
+      this.isStored = isStored;
     }
 
     /** Records a row that is about to be put or deleted. */
-    void note(Table table, byte[] key, boolean isPut) {
-      if (table != Table.MISSING) {
-        return;
-      }
+    public void note(byte[] key, boolean isPut) {
       if (changes == null) {
         changes = new HashMap<>();
         writing.lock();
       }
-      boolean exists = of(prefix(key)) > 0 && newest.get(table, key) != null;
+      boolean exists = of(prefix(key)) > 0 && isStored.test(key);
       if (exists != isPut) {
         changes.merge(prefix(key), isPut ? 1 : -1, Integer::sum);
       }
     }
 
     /** Call once the write has succeeded. */
-    void committed() {
+    public void committed() {
       if (changes != null) {
         changes.forEach(
             (prefix, change) -> {
               long count = counts.addAndGet(prefix, change);
-              assert count >= 0 : "a negative count of missing extents";
+              assert count >= 0 : "a negative count of rows";
             });
       }
     }

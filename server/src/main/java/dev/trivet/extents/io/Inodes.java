@@ -1,4 +1,4 @@
-package dev.trivet.extents;
+package dev.trivet.extents.io;
 
 /**
  * The inodes of a file system. Each extent takes one, so they can run out before the bytes do.
@@ -29,7 +29,7 @@ public record Inodes(long total, long free) {
   }
 
   /** The free bytes of a disk that is equally close to these limits. */
-  long asFreeBytes(long hardLimitBytes, long softLimitBytes) {
+  public long asFreeBytes(long hardLimitBytes, long softLimitBytes) {
     if (!areScarce()) {
       return Long.MAX_VALUE;
     }

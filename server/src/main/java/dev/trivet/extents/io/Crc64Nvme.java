@@ -1,4 +1,4 @@
-package dev.trivet.extents;
+package dev.trivet.extents.io;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -11,7 +11,7 @@ import java.nio.ByteOrder;
  *
  * <p>Not thread-safe.
  */
-final class Crc64Nvme {
+public final class Crc64Nvme {
   private static final long REFLECTED_POLYNOMIAL = Long.reverse(0xAD93D23594C93659L);
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -21,7 +21,7 @@ final class Crc64Nvme {
 
   private long register = -1;
 
-  void update(byte[] bytes, int offset, int length) {
+  public void update(byte[] bytes, int offset, int length) {
     long crc = register;
     int at = offset;
     int end = offset + length;
@@ -44,7 +44,7 @@ final class Crc64Nvme {
   }
 
   /** The checksum of all bytes so far; 0 before the first. */
-  long value() {
+  public long value() {
     return ~register;
   }
 
