@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.large.DataSet;
 import dev.trivet.chaos.large.OneNodeRun;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 /** The short form of the benchmark {@code large}. Its steps fail on any error or wrong byte. */
 @Tag("system")
@@ -19,17 +24,30 @@ final class LargeDataIT {
 
   @TempDir Path folder;
 
+  @TempDir(factory = InMemoryIfLarge.class)
+  Path manyFiles;
+
+  /** Deleting 100,000 files takes minutes on a disk that discards each freed block. */
+  static final class InMemoryIfLarge implements TempDirFactory {
+    @Override
+    public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+        throws IOException {
+      Path memory = Path.of("/dev/shm");
+      return Files.isWritable(memory) && memory.toFile().getUsableSpace() > 2L << 30
+          ? Files.createTempDirectory(memory, "trivet")
+          : Files.createTempDirectory("trivet");
+    }
+  }
+
   @Test
   void aNodeAndItsMaintenanceWorkInASmallHeapThatDoesNotGrowWithTheExtents() throws Exception {
     double smallMebibytes;
-    try (OneNodeRun small =
-        new OneNodeRun(new DataSet(20_000), folder.resolve("small"), SMALL_HEAP)) {
+    try (OneNodeRun small = new OneNodeRun(new DataSet(20_000), folder, SMALL_HEAP)) {
       small.start();
       smallMebibytes = requireNonNull(small.figures().rows().get(OneNodeRun.LIVE_HEAP));
       small.work();
     }
-    try (OneNodeRun large =
-        new OneNodeRun(new DataSet(200_000), folder.resolve("large"), SMALL_HEAP)) {
+    try (OneNodeRun large = new OneNodeRun(new DataSet(200_000), manyFiles, SMALL_HEAP)) {
       large.start();
       // An index on the heap, at 60 bytes for each extent, would add 5.2 MiB.
       assertThat(large.figures().rows().get(OneNodeRun.LIVE_HEAP)).isLessThan(smallMebibytes + 3);

@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * Measures one node at two sizes, a factor of ten apart, and the replacement of a node, all with
- * the default memory limits. The data of a run is deleted unless the run fails.
+ * the default memory limits. It leaves the data, because deleting millions of files can take longer
+ * than the runs.
  */
 public final class LargeBench {
   private static final double MAX_HEAP_GROWTH = 0.25;
@@ -30,7 +31,6 @@ public final class LargeBench {
       if (onThree != null) {
         Path own = directory.resolve("replacement");
         System.out.println(Figures.table(List.of(ReplacementRun.measure(onThree, own, List.of()))));
-        Processes.deleteTree(own);
       }
       System.exit(isHeapSteady ? 0 : 1);
     } catch (IllegalArgumentException e) {
@@ -57,12 +57,10 @@ public final class LargeBench {
 
   private static Figures measure(DataSet data, Path directory)
       throws IOException, InterruptedException {
-    OneNodeRun run = new OneNodeRun(data, directory, List.of());
-    try (run) {
+    try (OneNodeRun run = new OneNodeRun(data, directory, List.of())) {
       run.start();
       run.work();
+      return run.figures();
     }
-    Processes.deleteTree(directory);
-    return run.figures();
   }
 }

@@ -96,11 +96,6 @@ final class Processes {
     return Double.parseDouble(matcher.group(1));
   }
 
-  /** Deletes a tree whose list of files would not fit into the heap. */
-  static void deleteTree(Path directory) throws IOException, InterruptedException {
-    var _ = output("rm", "-rf", "--one-file-system", "--", directory.toString());
-  }
-
   static String output(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -48,7 +48,7 @@ public final class ReplacementRun {
       NodeProcess replaced =
           cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
       replaced.kill();
-      Processes.deleteTree(replaced.folder());
+      Files.move(replaced.folder(), directory.resolve("lost"));
       cluster.start(replaced);
       try (DataClient client = new DataClient(data, leader.endpoint())) {
         run.addUnderLoad(
