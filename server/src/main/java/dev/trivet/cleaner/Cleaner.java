@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cleans volumes, one bounded step at a time. It has no thread: the caller sets the pace.
+ * Cleans volumes and packs small objects, one bounded step at a time. It has no thread: the caller
+ * sets the pace.
  *
  * <p>Confined to one thread.
  */
@@ -136,9 +137,14 @@ public final class Cleaner {
         isShortOfSpace
             ? MIN_BUDGET_BYTES
             : Math.clamp(room.aboveSoftLimit() / 4, MIN_BUDGET_BYTES, MAX_BUDGET_BYTES);
-    return job == null
-        ? null
-        : new Running(job, new VolumePass(policy, store, copier, job, budgetBytes));
+    if (job == null) {
+      return null;
+    }
+    return new Running(
+        job,
+        job.totals() == null
+            ? new ScanningPass(policy, store, copier, job, budgetBytes)
+            : new IndexedPass(policy, store, copier, job, budgetBytes));
   }
 
   private void endPass(Schedule.Job job, VolumePass.Result result) {

@@ -1,5 +1,6 @@
 package dev.trivet.cleaner;
 
+import dev.trivet.state.volumes.index.SpaceIndex;
 import java.time.Duration;
 
 /**
@@ -10,10 +11,12 @@ import java.time.Duration;
  * @param delayPerSlice a pass is followed by this much delay for each slice that it read; by ten
  *     times as much if the volume has changed little
  * @param pageRows the slices that one step reads
- * @param windowExtents the extents that are counted in memory at once, about 100 bytes each
+ * @param windowExtents the extents that a scan counts in memory at once, and the slices that are
+ *     selected from the index at once; about 100 bytes each
  * @param batch the limits of one new extent
  * @param smallExtentBytes extents below this size are merged
- * @param smallFileBytes a file's first slice stays inline below this size
+ * @param smallFileBytes a file's first slice stays inline below this size in a scan; the index has
+ *     its own limit
  * @param busy applies while a volume is written, when much of its new data will die by itself
  * @param atRest applies otherwise
  */
@@ -38,8 +41,8 @@ public record CleanerPolicy(
           4096,
           65_536,
           new BatchLimits(8 << 20, 2 << 20, 512),
-          256 << 10,
-          1 << 10,
+          SpaceIndex.SMALL_EXTENT_BYTES,
+          SpaceIndex.SMALL_FILE_BYTES,
           new Thresholds(128 << 20, 4096),
           new Thresholds(1 << 20, 16));
 
@@ -57,8 +60,24 @@ public record CleanerPolicy(
           new Thresholds(1, 2),
           new Thresholds(1, 2));
 
+  Thresholds thresholds(Mode mode) {
+    return mode == Mode.BUSY ? busy : atRest;
+  }
+
+  /**
+   * Whether an extent is worth merging. With more than an eighth of a batch's slices, it cannot get
+   * much larger.
+   */
+  boolean isSmall(long sizeBytes, long slices) {
+    return sizeBytes < smallExtentBytes && slices <= batch.slices() / 8;
+  }
+
   /** A new extent ends with the slice that reaches one of these. They bound the time of apply. */
-  public record BatchLimits(long bytes, long inlineBytes, int slices) {}
+  public record BatchLimits(long bytes, long inlineBytes, int slices) {
+    boolean isReachedBy(long batchBytes, long batchInlineBytes, int batchSlices) {
+      return batchBytes >= bytes || batchInlineBytes >= inlineBytes || batchSlices >= slices;
+    }
+  }
 
   /** How many inline bytes, and how many small extents, a volume needs before they are moved. */
   public record Thresholds(long inlineBytes, int smallExtents) {}

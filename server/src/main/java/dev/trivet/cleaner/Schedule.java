@@ -1,8 +1,11 @@
 package dev.trivet.cleaner;
 
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceTotals;
 import dev.trivet.store.Rows;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which volume is cleaned next, round-robin, from each volume's counter of changed bytes.
- * After a restart every volume gets one pass; from then on an unchanged volume gets none.
+ * After a restart every volume gets one pass; from then on an unchanged volume gets none. The small
+ * objects of each bucket take their turns as one more volume.
  */
 final class Schedule {
   /** A busy volume is due when a quarter of its size has changed, within these limits. */
@@ -29,6 +33,7 @@ final class Schedule {
   private static final int SMALL_CHANGE_DELAYS = 10;
 
   private final CleanerPolicy policy;
+  private final BucketRounds buckets;
   private final Map<Long, History> histories = new HashMap<>();
 
   /** Due volumes. Reading all volumes for each of many passes would take quadratic time. */
@@ -38,8 +43,9 @@ final class Schedule {
    * A pass to run.
    *
    * @param volume as it was before the pass
+   * @param totals likewise; null while the space index is not complete
    */
-  record Job(VolumeRecord volume, Mode mode) {}
+  record Job(VolumeRecord volume, Mode mode, @Nullable SpaceTotals totals) {}
 
   private static final class History {
     /** The counter's latest value, and when that was first seen. */
@@ -47,10 +53,11 @@ final class Schedule {
 
     Instant changedAt;
 
-    /** The counter and the mode of the last complete pass. */
+    /** The counter, the mode and the totals of the last complete pass. */
     long cleanedBytes;
 
     @Nullable Mode cleanedMode;
+    @Nullable SpaceTotals cleanedTotals;
     Instant passEndedAt;
     Duration passDelay = Duration.ZERO;
     Instant retryAt;
@@ -66,6 +73,7 @@ final class Schedule {
 
   Schedule(CleanerPolicy policy) {
     this.policy = policy;
+    this.buckets = new BucketRounds(policy);
   }
 
   /** Null if no volume is due. */
@@ -75,15 +83,17 @@ final class Schedule {
       return job;
     }
     Set<Long> existing = new HashSet<>();
-    for (List<VolumeRecord> volumes : List.of(VolumeQueries.volumes(rows), Trash.volumes(rows))) {
+    BucketRounds.Page page = buckets.nextPage(rows);
+    for (List<VolumeRecord> volumes :
+        List.of(VolumeQueries.volumes(rows), Trash.volumes(rows), page.volumes())) {
       for (VolumeRecord volume : volumes) {
         existing.add(volume.getId());
-        if (jobFor(volume, now, isShortOfSpace) != null) {
+        if (jobFor(rows, volume, now, isShortOfSpace) != null) {
           due.add(volume.getId());
         }
       }
     }
-    histories.keySet().retainAll(existing);
+    histories.keySet().removeIf(id -> !existing.contains(id) && !page.omits(id));
     return takeDue(rows, now, isShortOfSpace);
   }
 
@@ -97,6 +107,7 @@ final class Schedule {
     } else if (!result.isOverBudget()) {
       history.cleanedBytes = job.volume().getChangedBytes();
       history.cleanedMode = job.mode();
+      history.cleanedTotals = job.totals();
     }
   }
 
@@ -106,8 +117,12 @@ final class Schedule {
 
   private @Nullable Job takeDue(Rows rows, Instant now, boolean isShortOfSpace) {
     while (!due.isEmpty()) {
-      VolumeRecord volume = VolumeQueries.volume(rows, due.removeFirst());
-      Job job = volume == null ? null : jobFor(volume, now, isShortOfSpace);
+      long id = due.removeFirst();
+      VolumeRecord volume =
+          SmallObjects.isPseudoVolume(id)
+              ? BucketRounds.asVolume(rows, id)
+              : VolumeQueries.volume(rows, id);
+      Job job = volume == null ? null : jobFor(rows, volume, now, isShortOfSpace);
       if (job != null) {
         return job;
       }
@@ -115,7 +130,8 @@ final class Schedule {
     return null;
   }
 
-  private @Nullable Job jobFor(VolumeRecord volume, Instant now, boolean isShortOfSpace) {
+  private @Nullable Job jobFor(
+      Rows rows, VolumeRecord volume, Instant now, boolean isShortOfSpace) {
     History history = historyOf(volume, now);
     if (volume.getSnapshots().getOriginVolumeId() != 0) {
       // A new clone does not have all its slices yet, so its extents would look sparse.
@@ -131,11 +147,19 @@ final class Schedule {
     long largeChange = Math.clamp(volume.getUsedBytes() / 4, MIN_CHANGE_BYTES, MAX_CHANGE_BYTES);
     boolean isUrgent = history.isOverBudget || Long.compareUnsigned(change, largeChange) >= 0;
     boolean hasWork = mode == Mode.BUSY ? isUrgent : change != 0 || mode != history.cleanedMode;
+    SpaceTotals totals = SpaceIndex.isComplete(rows) ? SpaceTotals.of(rows, volume.getId()) : null;
+    if (totals != null && !totals.equals(history.cleanedTotals)) {
+      // The sweep, and objects that replace others, change the totals without moving the counter.
+      hasWork |=
+          mode != Mode.BUSY
+              || totals.deadBytes() > totals.liveBytes() + MIN_CHANGE_BYTES
+              || totals.inlineBytes() >= policy.busy().inlineBytes();
+    }
     Duration delay =
         history.passDelay.multipliedBy(isUrgent || isShortOfSpace ? 1 : SMALL_CHANGE_DELAYS);
     boolean isDelayed =
         now.isBefore(history.retryAt) || now.isBefore(history.passEndedAt.plus(delay));
-    return hasWork && !isDelayed ? new Job(volume, mode) : null;
+    return hasWork && !isDelayed ? new Job(volume, mode, totals) : null;
   }
 
   private History historyOf(VolumeRecord volume, Instant now) {

@@ -14,9 +14,6 @@ import java.util.Map;
  * copy always frees more than it writes; then small extents; then inline slices.
  */
 final class Selection {
-  /** A small extent that has more than this share of a batch's slices cannot get much larger. */
-  private static final int MERGED_AT_LEAST = 8;
-
   private final CleanerPolicy policy;
   private final Map<ExtentId, ExtentUse> extents = new HashMap<>();
   private long budgetBytes;
@@ -33,7 +30,7 @@ final class Selection {
     this.deadBytesLeft = survey.extents().stream().mapToLong(ExtentUse::deadBytes).sum();
     selectSparse(survey.extents(), mode);
     if (mode != Mode.SHORT_OF_SPACE) {
-      CleanerPolicy.Thresholds thresholds = mode == Mode.BUSY ? policy.busy() : policy.atRest();
+      CleanerPolicy.Thresholds thresholds = policy.thresholds(mode);
       selectSmall(survey.extents(), thresholds.smallExtents());
       takesInline = survey.inlineBytes() >= thresholds.inlineBytes();
     }
@@ -93,10 +90,9 @@ final class Selection {
   private void selectSmall(Collection<ExtentUse> all, int enough) {
     List<ExtentUse> small =
         all.stream()
-            .filter(use -> use.sizeBytes < policy.smallExtentBytes())
+            .filter(use -> policy.isSmall(use.sizeBytes, use.slices))
             // Otherwise slices share bytes, and each would get a copy of its own.
             .filter(use -> use.liveBytes <= use.sizeBytes)
-            .filter(use -> use.slices <= policy.batch().slices() / MERGED_AT_LEAST)
             .toList();
     if (small.size() >= enough) {
       small.forEach(this::select);

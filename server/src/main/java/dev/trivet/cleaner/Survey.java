@@ -6,6 +6,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.Rows;
 import java.util.Collection;
 import java.util.TreeMap;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * approximate.
  */
 final class Survey {
-  /** What a row costs beyond its inline bytes, so that many tiny appends count too. */
-  private static final int ROW_BYTES = 64;
-
   private final CleanerPolicy policy;
   private final SliceScan scan;
   private final ExtentId windowStart;
@@ -81,7 +79,7 @@ final class Survey {
       if (each.slice().hasExtent()) {
         count(rows, each);
       } else if (isMovableInline(policy, each.slice())) {
-        inlineBytes += each.slice().getLength() + ROW_BYTES;
+        inlineBytes += each.slice().getLength() + SpaceIndex.INLINE_ROW_BYTES;
       }
     }
   }

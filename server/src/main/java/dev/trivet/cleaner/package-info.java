@@ -1,10 +1,11 @@
 /**
- * Reclaims the space of overwritten volume data.
+ * Reclaims the space of overwritten volume data, and packs small files and objects into extents.
  *
  * <p>Extents are immutable, so an extent stays on disk while any slice uses a byte of it. The
  * leader's {@link dev.trivet.cleaner.Cleaner} picks a volume that has changed and runs a pass over
- * it: {@code Survey} sums the live bytes of each extent, {@code Selection} picks the extents to
- * empty, and {@code SliceCopier} copies their slices into new extents and proposes the moves.
+ * it: {@code IndexedPass} takes the extents to empty from the space index, and {@code SliceCopier}
+ * copies their slices into new extents and proposes the moves. Until the index is complete, {@code
+ * ScanningPass} finds them by reading all slices.
  *
  * <p>Nothing here is needed for safety or survives a restart. The state machine checks each move
  * ({@link dev.trivet.state.volumes.SliceMoves}), and the sweeper deletes the emptied extents.

@@ -9,6 +9,7 @@ import dev.trivet.state.StateMachine;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.Mutations;
 import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.index.IndexUpdater;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import java.io.IOException;
@@ -63,7 +64,9 @@ public final class OfflineReplay {
   /** Does a step of the leader's background work, which a replay may be waiting for. */
   private void sweep() {
     Batch rows = state.store().begin();
+    IndexUpdater index = IndexUpdater.of(rows);
     Sweep.step(new EntryContext(rows, nextPosition(), 0), Mutations.MAX_OPERATIONS);
+    index.flush();
     state.store().commit(rows, last);
   }
 

@@ -18,6 +18,7 @@ import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -153,7 +154,9 @@ final class LeaderDuties implements AutoCloseable {
   }
 
   private static boolean hasBacklog(ReadView view) {
-    return KeyQueries.hasCompactionBacklog(view) || VolumeQueries.hasSweepBacklog(view);
+    return KeyQueries.hasCompactionBacklog(view)
+        || VolumeQueries.hasSweepBacklog(view)
+        || IndexBackfill.hasBacklog(view);
   }
 
   private void propose(Command command)

@@ -16,6 +16,7 @@ import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.SnapshotSchedules;
 import dev.trivet.state.volumes.Sweep;
 import dev.trivet.state.volumes.Trash;
+import dev.trivet.state.volumes.index.IndexBackfill;
 
 /** The leader's commands that expire sessions, tokens and trashed volumes by log time. */
 final class ExpiryCommands {
@@ -31,7 +32,7 @@ final class ExpiryCommands {
     return done();
   }
 
-  /** Expires what is due, and does one step of pending compaction and file deletion. */
+  /** Expires what is due, and does one step of pending indexing, compaction and file deletion. */
   static Outcome expireDue(EntryContext context, ExpireDue command) {
     if (context.get(Counter.LEADERSHIP_TERM) != context.position().term()) {
       return EntryContext.refuse(
@@ -41,6 +42,7 @@ final class ExpiryCommands {
               + " has not taken leadership: the last that did is "
               + context.get(Counter.LEADERSHIP_TERM));
     }
+    IndexBackfill.step(context.rows(), command.getLimit());
     for (DueTable.Due due :
         DueTable.dueBy(context.rows(), context.timeMillis(), command.getLimit())) {
       switch (due.kind()) {

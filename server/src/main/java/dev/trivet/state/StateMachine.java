@@ -26,6 +26,7 @@ import dev.trivet.state.snapshots.RestoreCommands;
 import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.fencing.FencingRules;
+import dev.trivet.state.volumes.index.IndexUpdater;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -148,6 +149,7 @@ public final class StateMachine {
   public Applied apply(LogPosition position, long stampedMillis, List<Command> commands) {
     Batch batch = store.begin();
     EntryContext context = new EntryContext(batch, position, stampedMillis);
+    IndexUpdater index = IndexUpdater.of(batch);
     List<Outcome> outcomes = new ArrayList<>(commands.size());
     long largeBytes = 0;
     for (Command command : commands) {
@@ -172,6 +174,10 @@ public final class StateMachine {
               ? EntryContext.refuse(ErrorCode.ANSWER_FORGOTTEN)
               : outcome);
       batch.releaseSavepoint();
+      index.flush();
+      if (command.hasRaiseFeatureLevel()) {
+        index.levelChanged();
+      }
     }
     for (Change change : context.changes()) {
       noteMissing(context, change);

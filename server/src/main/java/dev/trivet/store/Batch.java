@@ -59,6 +59,12 @@ public final class Batch implements Rows {
     void visit(byte[] key, byte @Nullable [] before, byte @Nullable [] now);
   }
 
+  /** Is told of each write, including those of a rollback. It must not use the batch. */
+  public interface Observer {
+    /** A null value means that the row is absent. Only a hashed table's old values are exact. */
+    void written(Table table, byte[] key, byte @Nullable [] before, byte @Nullable [] now);
+  }
+
   /** A cell and the value that a rollback restores. */
   private static final class Undo {
     final Table table;
@@ -87,6 +93,7 @@ public final class Batch implements Rows {
 
   private final List<Undo> undo = new ArrayList<>();
   private final SpilledUndo spilled;
+  private Observer observer = (_, _, _, _) -> {};
   private int savepoints;
   private boolean recording;
   private boolean hasWrites;
@@ -115,6 +122,11 @@ public final class Batch implements Rows {
     return cell(table, key).now;
   }
 
+  /** Sets the batch's only observer. */
+  public void observe(Observer observer) {
+    this.observer = observer;
+  }
+
   /** Sets a row. The arrays must not be changed afterwards. */
   public void put(Table table, byte[] key, byte[] value) {
     touch();
@@ -133,6 +145,7 @@ public final class Batch implements Rows {
       set(table, key, cell(table, key, null), value);
     } else {
       hasWrites = true;
+      observer.written(table, key, null, value);
       inserted.computeIfAbsent(table, _ -> new ArrayList<>()).add(new MergedCursor.Row(key, value));
       bytes += CELL_BYTES + key.length + value.length;
     }
@@ -213,6 +226,7 @@ public final class Batch implements Rows {
     }
     detachCursors();
     for (Undo step : undo.reversed()) {
+      observer.written(step.table, step.key, step.cell.now, step.value);
       step.cell.now = step.value;
     }
     undo.clear();
@@ -271,6 +285,7 @@ public final class Batch implements Rows {
     }
     hasWrites = true;
     bytes += value == null ? 0 : value.length;
+    observer.written(table, key, cell.now, value);
     cell.now = value;
   }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A 64-bit hash of one row. The state hash is the sum of all row hashes, so it can be updated
  * incrementally and does not depend on the order of changes. It detects accidents, not attacks.
  */
-final class RowHash {
+public final class RowHash {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long K0 = 0xa0761d6478bd642fL;
@@ -40,8 +40,8 @@ final class RowHash {
     return over(mix(of(table, key) ^ value.length, K1), value);
   }
 
-  /** Hashes only the table and key. */
-  static long of(Table table, byte[] key) {
+  /** Hashes only the table and key. Part of the stored format. */
+  public static long of(Table table, byte[] key) {
     return over(mix(K0 ^ table.id(), K1 ^ key.length), key);
   }
 

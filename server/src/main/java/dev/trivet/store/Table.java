@@ -56,7 +56,7 @@ public enum Table {
   INODE(22, "inode", Kind.REPLICATED),
   /** Volume, directory inode and name to inode number. */
   DENTRY(23, "dentry", Kind.REPLICATED),
-  /** Volume, inode and offset to slice. */
+  /** Volume, inode and offset to slice. From feature level 7 on, small blobs have one too. */
   SLICE(24, "slice", Kind.REPLICATED_LARGE),
   /** Volume and inode that has no link any more but is held open. */
   ORPHAN(25, "orphan", Kind.REPLICATED),
@@ -77,6 +77,8 @@ public enum Table {
   VOLUME_SNAPSHOT(70, "volume-snapshot", Kind.REPLICATED),
   /** Volume, table, key and generation to the value that a file's row had at a snapshot. */
   SAVED_ROW(71, "saved-row", Kind.REPLICATED_LARGE),
+  /** Indexes over slices and saved rows. From feature level 7 on. */
+  SPACE_INDEX(121, "space-index", Kind.REPLICATED),
   /** The layout, its partitions, and zone labels. From feature level 6 on. */
   LAYOUT(120, "layout", Kind.REPLICATED),
   /** Member id to a member reservation. */

@@ -17,6 +17,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -31,7 +32,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Seeded programs of writes, truncations, deletions, cleaner steps and crashes, compared with byte
- * arrays. The cleaner's commands are also raced by writes, lost, delayed and duplicated.
+ * arrays. The cleaner's commands are also raced by writes, lost, delayed and duplicated. A third of
+ * the programs have no space index, and a third build it on their way.
  */
 final class CleanerModelTest {
   private static final int PROGRAMS =
@@ -96,28 +98,39 @@ final class CleanerModelTest {
   private static final class Program {
     private final Random random;
     private final BiFunction<TestVolume, MoveSlices, MoveSlices> bug;
-    private final TestVolume volume = new TestVolume(FeatureLevel.HIGHEST);
+    private final TestVolume volume;
+    private final int upgradeStep;
     private final Map<String, ModelFile> files = new TreeMap<>();
     private final List<Command> delayed = new ArrayList<>();
 
     /** Uploads whose command was lost. The sweeper finds those by their age. */
     private final Set<ExtentId> orphans = new HashSet<>();
 
-    private Cleaner cleaner = volume.cleaner(CleanerPolicy.EAGER);
+    private Cleaner cleaner;
 
     Program(long seed, BiFunction<TestVolume, MoveSlices, MoveSlices> bug) {
       this.random = new Random(seed);
       this.bug = bug;
+      this.volume = new TestVolume(seed % 3 == 0 ? FeatureLevel.HIGHEST : FeatureLevel.LAYOUT);
+      this.upgradeStep = seed % 3 == 1 ? STEPS / 3 : -1;
+      this.cleaner = volume.cleaner(CleanerPolicy.EAGER);
     }
 
     void run() {
       volume.proposals = this::proposeUnreliably;
       for (int i = 0; i < STEPS; i++) {
+        if (i == upgradeStep) {
+          volume.upgrade();
+        }
         step();
         compare();
+        if (i % 20 == 0) {
+          volume.assertScrubIsClean();
+        }
       }
       delayed.forEach(this::deliver);
       volume.proposals = this::deliver;
+      volume.sweep();
       cleaner = volume.cleaner(CleanerPolicy.EAGER);
       for (int steps = 0; cleaner.step(); steps++) {
         assertThat(steps).as("the cleaner comes to rest").isLessThan(10_000);
@@ -136,6 +149,8 @@ final class CleanerModelTest {
       int choice = random.nextInt(100);
       if (choice < 25) {
         changeFile();
+      } else if (choice < 35) {
+        volume.sweepRows(2);
       } else if (choice < 90) {
         stepCleaner();
       } else if (choice < 94) {
@@ -256,8 +271,12 @@ final class CleanerModelTest {
     private void assertCompact() {
       assertThat(volume.extents.totalBytes())
           .isLessThanOrEqualTo(2 * volume.record().getUsedBytes());
+      // The index leaves out the first slices of small files, whatever the policy says.
+      long stays = volume.read(SpaceIndex::isComplete) ? SpaceIndex.SMALL_FILE_BYTES : 0;
       for (ModelFile file : files.values()) {
-        assertThat(volume.slices(file.inode())).noneMatch(Slice::hasInline);
+        assertThat(volume.slices(file.inode()))
+            .filteredOn(Slice::hasInline)
+            .allMatch(slice -> slice.getOffset() == 0 && slice.getLength() < stays);
       }
     }
   }

@@ -7,22 +7,33 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.entry.ExtentId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the cleaner does, and when, under the policy of real nodes. */
+/** What the cleaner does, and when, under the policy of real nodes, with and without the index. */
+@ParameterizedClass
+@ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.HIGHEST})
 final class CleanerTest {
   private static final int MIB = 1 << 20;
   private static final int PAGE = 64 << 10;
 
   private final Random random = new Random(1);
   private final ByteString[] pages = {page(), page(), page()};
-  private final TestVolume volume = new TestVolume(FeatureLevel.HIGHEST);
-  private final long file = volume.create("file");
-  private final Cleaner cleaner = volume.cleaner(CleanerPolicy.DEFAULT);
+  private final TestVolume volume;
+  private final long file;
+  private final Cleaner cleaner;
+
+  CleanerTest(int featureLevel) {
+    volume = new TestVolume(featureLevel);
+    file = volume.create("file");
+    cleaner = volume.cleaner(CleanerPolicy.DEFAULT);
+  }
 
   @Test
   void atRestSparseExtentsAreEmptiedAndAdjacentSlicesJoined() {
@@ -138,6 +149,21 @@ final class CleanerTest {
     volume.extents.unreadable.clear();
     runUntilIdle();
     assertThat(volume.extents.totalBytes()).isEqualTo(20 * PAGE);
+  }
+
+  @Test
+  void unreadableExtentsThatExceedTheBudgetDelayNoOther() {
+    writeHotPartAndTail(volume, 300, 2);
+    List<ExtentId> sparse =
+        volume.slices(file).subList(2, 301).stream().map(SliceCopier::extentOf).sorted().toList();
+    volume.extents.unreadable.addAll(sparse.subList(0, 290));
+    volume.freeBytes = 0;
+    volume.upgrade();
+    volume.sweep();
+
+    runUntilIdle();
+
+    assertThat(volume.extents.uploadedBytes).isEqualTo(9 * PAGE);
   }
 
   @Test

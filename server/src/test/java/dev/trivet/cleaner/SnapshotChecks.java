@@ -16,6 +16,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
@@ -76,6 +77,40 @@ final class SnapshotChecks {
       }
     }
     assertThat(counted).isEqualTo(named);
+  }
+
+  /** A snapshot of an unfinished clone keeps its origin's orphans, whose data is never copied. */
+  static boolean hasOrphanWithoutData(VolumeView view) {
+    return parsed(view.rows(), Table.INODE, new byte[0], InodeRecord.parser()).stream()
+        .map(InodeRecord::getAttributes)
+        .filter(inode -> inode.getLinks() == 0 && inode.getStoredBytes() > 0)
+        .anyMatch(
+            inode ->
+                VolumeQueries.slices(view.rows(), view.id(), inode.getInode(), 0, Long.MAX_VALUE, 1)
+                    .isEmpty());
+  }
+
+  /** Once the sweep is done, some snapshot reads each saved row. */
+  static void assertEverySavedRowIsNeeded(Rows rows) {
+    byte[] previous = null;
+    try (Cursor cursor = rows.scan(Table.SAVED_ROW, new byte[0], null)) {
+      while (cursor.next()) {
+        byte[] key = cursor.key();
+        ByteBuffer row = ByteBuffer.wrap(SavedRows.rowKeyOf(key));
+        long after =
+            previous != null && SavedRows.isSameRow(previous, key)
+                ? SavedRows.generationOf(previous)
+                : 0;
+        assertThat(SnapshotTable.all(rows, row.getLong(0)))
+            .as("the snapshots that might read a saved row")
+            .anyMatch(
+                each ->
+                    each.getGeneration() > after
+                        && each.getGeneration() <= SavedRows.generationOf(key)
+                        && each.getNextInode() > row.getLong(Long.BYTES));
+        previous = key;
+      }
+    }
   }
 
   /** Once the sweep is done, a volume has exactly the rows of its files, and counts them. */

@@ -23,8 +23,11 @@ import dev.trivet.proto.volumes.SnapshotCommand;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.MemoryBackup;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.volumes.SnapshotAudit;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
+import dev.trivet.state.volumes.index.IndexAudit;
+import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.state.volumes.layers.SnapshotSpace;
 import dev.trivet.state.volumes.layers.SnapshotSpace.Sizes;
 import dev.trivet.state.volumes.layers.SnapshotTable;
@@ -45,7 +48,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Seeded programs of file changes, snapshots, clones, rollbacks, deletions, restores, cleaner steps
  * and crashes, compared with a model in which every snapshot and clone is a full copy. Background
- * work advances a few rows at a time, so that every command meets it halfway.
+ * work advances a few rows at a time, so that every command meets it halfway. Half of the programs
+ * start without the space index, and build it on their way.
  */
 final class SnapshotModelTest {
   private static final int FIRST_SEED = Integer.getInteger("trivet.seed", 1);
@@ -75,6 +79,7 @@ final class SnapshotModelTest {
             "backup during a rollback",
             "mount during a rollback",
             "moved a saved slice",
+            "deleted a snapshot during the backfill",
             "deleting one snapshot frees bytes",
             "snapshots share bytes",
             "a clone keeps a snapshot's bytes");
@@ -98,7 +103,7 @@ final class SnapshotModelTest {
   private static final class Program {
     private final Random random;
     private final Set<String> situations;
-    private final TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
+    private final TestVolume node;
     private final List<Volume> volumes = new ArrayList<>();
     private final List<Volume> trash = new ArrayList<>();
     private final Map<Long, Frozen> snapshotSessions = new TreeMap<>();
@@ -106,13 +111,15 @@ final class SnapshotModelTest {
     /** Varies, so that some programs finish their background work and others rarely do. */
     private final int sweepRows;
 
-    private Cleaner cleaner = node.cleaner(CleanerPolicy.EAGER);
+    private Cleaner cleaner;
     private int lastNumber = 100;
 
     Program(long seed, Set<String> situations) {
       this.random = new Random(seed);
       this.situations = situations;
       this.sweepRows = 4 << (seed % 5);
+      this.node = new TestVolume(seed % 2 == 0 ? FeatureLevel.HIGHEST : FeatureLevel.LAYOUT);
+      this.cleaner = node.cleaner(CleanerPolicy.EAGER);
     }
 
     void run() {
@@ -120,6 +127,9 @@ final class SnapshotModelTest {
       volumes.add(new Volume(node.record().getName(), new ModelTree()));
       node.proposals = this::proposeAfterChanges;
       for (int i = 0; i < STEPS; i++) {
+        if (i == STEPS / 2) {
+          node.upgrade();
+        }
         step(pick(volumes));
         if (i % 10 == 0) {
           compare();
@@ -246,6 +256,7 @@ final class SnapshotModelTest {
           DeleteSnapshot.newBuilder().setVolume(volume.name).setName(name);
       accept(of(SnapshotCommand.newBuilder().setDelete(delete)));
       volume.snapshots.remove(name);
+      note("deleted a snapshot during the backfill", node.read(IndexBackfill::hasBacklog));
     }
 
     /** Each deletion frees what was predicted, whatever the memory limit of the measurement. */
@@ -368,6 +379,8 @@ final class SnapshotModelTest {
       }
       node.sweep();
       compare();
+      node.assertScrubIsClean();
+      check(SnapshotChecks::assertEverySavedRowIsNeeded);
       for (Volume volume : volumes) {
         check(rows -> SnapshotChecks.assertNothingElseIsStored(rows, record(volume), volume.tree));
       }
@@ -386,6 +399,7 @@ final class SnapshotModelTest {
               Table.VOLUME,
               Table.VOLUME_SNAPSHOT,
               Table.SAVED_ROW,
+              Table.SPACE_INDEX,
               Table.INODE,
               Table.DENTRY,
               Table.SLICE,
@@ -410,6 +424,7 @@ final class SnapshotModelTest {
                 (id, frozen) ->
                     compare(VolumeView.of(rows, VolumeQueries.requireSession(rows, id)), frozen));
             SnapshotChecks.assertReferencesAreExact(rows);
+            assertThat(IndexAudit.isConsistent(rows)).as("the index is consistent").isTrue();
           });
     }
 
@@ -420,6 +435,13 @@ final class SnapshotModelTest {
           .map(VolumeSnapshot::getName)
           .containsExactlyInAnyOrderElementsOf(volume.snapshots.keySet());
       assertThat(live.volume().getSnapshots().getCount()).isEqualTo(volume.snapshots.size());
+      if (!isUnfinishedClone(volume)) {
+        assertThat(SnapshotAudit.suspects(rows, live.volume()))
+            .allMatch(
+                each ->
+                    SnapshotChecks.hasOrphanWithoutData(
+                        VolumeView.snapshot(rows, live.volume(), each)));
+      }
       volume.snapshots.forEach(
           (name, frozen) -> compare(VolumeView.named(rows, volume.name + "@" + name), frozen));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.QuietLog;
+import dev.trivet.api.scrub.StoredData;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
@@ -31,13 +32,16 @@ import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
+import dev.trivet.store.Table;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -45,8 +49,6 @@ import java.util.function.Function;
 /** One mounted volume on a node whose disk loses unflushed rows in a crash. */
 final class TestVolume {
   static final long LOG_TIME = 1_000_000;
-  private static final String NAME = "v";
-  private static final long SESSION = 7;
   private static final long ROOT = 1;
 
   final MemoryExtents extents = new MemoryExtents();
@@ -57,18 +59,17 @@ final class TestVolume {
   /** Receives the cleaner's commands. */
   Function<Command, Outcome> proposals = this::apply;
 
-  private final MemoryDisk disk = new MemoryDisk();
+  final MemoryDisk disk = new MemoryDisk();
   private final List<Command> log = new ArrayList<>();
+  private String name = "";
+  private long session = 6;
   private Store store = disk.open();
   private StateMachine machine = new StateMachine(store, extents::isHere);
 
   TestVolume(int featureLevel) {
     accept(FeatureLevel.raiseTo(featureLevel).toBuilder());
     accept(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
-    accept(Command.newBuilder().setCreateVolume(CreateVolume.newBuilder().setName(NAME)));
-    OpenSession.Builder open =
-        OpenSession.newBuilder().setVolume(NAME).setSessionId(SESSION).setTtlMillis(15_000);
-    accept(Command.newBuilder().setOpenSession(open));
+    switchToNew("v");
   }
 
   Cleaner cleaner(CleanerPolicy policy) {
@@ -162,10 +163,53 @@ final class TestVolume {
 
   /** Removes the rows of deleted files, then unlinks all garbage without a grace period. */
   void sweep() {
-    while (read(VolumeQueries::hasSweepBacklog)) {
-      accept(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(1000)));
+    while (read(VolumeQueries::hasSweepBacklog) || read(IndexBackfill::hasBacklog)) {
+      sweepRows(1000);
     }
     unlinkGarbage();
+  }
+
+  void sweepRows(int limit) {
+    accept(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(limit)));
+  }
+
+  void upgrade() {
+    accept(FeatureLevel.raiseTo(FeatureLevel.HIGHEST).toBuilder());
+  }
+
+  /** Creates another volume, which the methods for files use from now on. */
+  void switchToNew(String volume) {
+    name = volume;
+    session++;
+    accept(Command.newBuilder().setCreateVolume(CreateVolume.newBuilder().setName(volume)));
+    OpenSession.Builder open =
+        OpenSession.newBuilder().setVolume(volume).setSessionId(session).setTtlMillis(15_000);
+    accept(Command.newBuilder().setOpenSession(open));
+  }
+
+  /** Checks the metadata as a scrub does. */
+  void assertScrubIsClean() {
+    try (ReadView view = store.view()) {
+      assertThat(ReadView.matchesStateHash(view)).as("the rows match the state hash").isTrue();
+      StoredData.check(view, problem -> assertThat(problem).isNull());
+    }
+  }
+
+  /** How many rows some work reads, in apply and in views. */
+  long rowsReadBy(Runnable work) {
+    long before = Arrays.stream(Table.values()).mapToLong(disk::rowsRead).sum();
+    work.run();
+    return Arrays.stream(Table.values()).mapToLong(disk::rowsRead).sum() - before;
+  }
+
+  /** Runs a cleaner until it is idle, with enough time for volumes to be at rest. */
+  void clean(Cleaner cleaner) {
+    for (int round = 0; round < 4; round++) {
+      for (int steps = 0; cleaner.step(); steps++) {
+        assertThat(steps).as("the cleaner comes to rest").isLessThan(10_000);
+      }
+      now = now.plusSeconds(60);
+    }
   }
 
   void unlinkGarbage() {
@@ -174,7 +218,7 @@ final class TestVolume {
   }
 
   VolumeRecord record() {
-    return read(rows -> requireNonNull(VolumeQueries.volume(rows, NAME)));
+    return read(rows -> requireNonNull(VolumeQueries.volume(rows, name)));
   }
 
   Attributes attributes(long inode) {
@@ -211,7 +255,7 @@ final class TestVolume {
   private Attributes mutate(Operation.Builder operation) {
     MutateVolume.Builder mutation =
         MutateVolume.newBuilder()
-            .setSessionId(SESSION)
+            .setSessionId(session)
             .setUploadBeganMillis(LOG_TIME)
             .addOperations(operation);
     Outcome outcome = apply(Command.newBuilder().setMutateVolume(mutation).build());
@@ -219,7 +263,7 @@ final class TestVolume {
     return outcome.getMutate().getResults(0).getAttributes();
   }
 
-  private void accept(Command.Builder command) {
+  void accept(Command.Builder command) {
     assertThat(apply(command.build()).getRefusal().getMessage()).isEmpty();
   }
 

@@ -9,11 +9,14 @@ import dev.trivet.proto.etcd.LeaseGrantRequest;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CommitManifest;
 import dev.trivet.proto.log.CreateBucket;
 import dev.trivet.proto.log.RequestId;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.objects.SmallObjects;
+import dev.trivet.state.volumes.SliceMoves;
 import java.nio.ByteBuffer;
 
 /** Commands that simulated clients send. */
@@ -103,5 +106,31 @@ final class Commands {
                         .addExtents(
                             Extent.newBuilder().setId(extent.toByteString()).setSizeBytes(100))))
         .build();
+  }
+
+  static Command smallBlob(ByteString content) {
+    Command.Builder command = Command.newBuilder();
+    command
+        .getCommitManifestBuilder()
+        .setBucket(BUCKET)
+        .setKey("small")
+        .setInlineContent(content)
+        .getManifestBuilder()
+        .setIsInline(true)
+        .setSizeBytes(content.size())
+        .setSha256(ByteString.copyFrom(new byte[32]));
+    return command.build();
+  }
+
+  static Command pack(Manifest blob, ByteString content, ExtentId pack, long beganMillis) {
+    Slice source = Slice.newBuilder().setLength(content.size()).setInline(content).build();
+    Command.Builder command = Command.newBuilder();
+    command
+        .getMoveSlicesBuilder()
+        .setVolumeId(SmallObjects.of(BUCKET).volume())
+        .setExtentId(pack.toByteString())
+        .setUploadBeganMillis(beganMillis)
+        .addMoves(SliceMoves.moveOf(blob.getVersion(), source));
+    return command.build();
   }
 }

@@ -15,6 +15,7 @@ enum Promise {
   LEASE_LASTS("no lease ends before the time that a grant or a renewal promised"),
   LEASE_ENDS("a lease that nobody renews ends"),
   EXTENTS_DURABLE("the extents of an acknowledged manifest are synced on a majority"),
+  SCRUB_IS_CLEAN("blobs have their content, and reference counts and the space index are exact"),
   FENCED("later holders have higher tokens, and a lost lock guards nothing"),
   NODE_GOES_ON("nothing that the simulation does makes a node stop itself"),
   RECOVERS("when all nodes are back, all of them have all that was acknowledged");

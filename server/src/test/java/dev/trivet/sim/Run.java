@@ -1,5 +1,6 @@
 package dev.trivet.sim;
 
+import dev.trivet.api.scrub.StoredData;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
@@ -167,6 +168,7 @@ final class Run {
           () ->
               "node %d is at another revision than %d"
                   .formatted(life.node().id(), cluster.ledger().lastRevision()));
+      StoredData.check(view, problem -> world.broken(Promise.SCRUB_IS_CLEAN, problem));
       for (long lease : LeaseQueries.ids(view)) {
         world.require(
             world.nowNanos() < cluster.ledger().leaseUntil(lease) + LEASE_SLACK_NANOS,

@@ -44,6 +44,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Listings;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Parts;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.Versions;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
@@ -322,6 +323,7 @@ final class BackupRestoreTest {
               rows ->
                   describe(
                       rows,
+                      bucket,
                       requireNonNull(Versions.find(rows, bucket, listed.getKey(), id)),
                       mask)));
       content.add(listed.getKey() + " " + listed.getIsLatest());
@@ -329,12 +331,13 @@ final class BackupRestoreTest {
     return content;
   }
 
-  private static String describe(Rows rows, Manifest manifest, long mask) {
+  private static String describe(Rows rows, String bucket, Manifest manifest, long mask) {
     StringBuilder text =
         new StringBuilder(
             manifest.toBuilder().clearVersion().clearPartsId().clearExtents().toString());
     if (manifest.getIsInline()) {
-      return text.append(ObjectQueries.inlineContent(rows, manifest).hashCode()).toString();
+      return text.append(SmallObjects.of(bucket).require(rows, manifest).getInline().hashCode())
+          .toString();
     }
     for (Piece piece : Parts.pieces(rows, manifest, 0, manifest.getSizeBytes())) {
       ExtentId id = ExtentId.of(piece.getExtent().getId());

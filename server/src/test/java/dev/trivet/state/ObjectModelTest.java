@@ -10,6 +10,7 @@ import dev.trivet.state.Program.Step;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -124,7 +125,7 @@ final class ObjectModelTest {
         size += stored.manifest().getSizeBytes();
         if (stored.manifest().getIsInline()) {
           inline++;
-          assertThat(ObjectQueries.inlineContent(view, stored.manifest()))
+          assertThat(SmallObjects.of(bucket.getName()).require(view, stored.manifest()).getInline())
               .as(at)
               .isEqualTo(stored.inline());
         }

@@ -20,19 +20,27 @@ import dev.trivet.proto.blobs.Piece;
 import dev.trivet.proto.blobs.RemoveBucket;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DropGarbage;
+import dev.trivet.proto.log.ExpireDue;
+import dev.trivet.proto.log.MoveSlices;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.state.VersionModel.Body;
 import dev.trivet.state.VersionModel.OpenUpload;
 import dev.trivet.state.VersionModel.Version;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Listings;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Parts;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.Uploads;
 import dev.trivet.state.objects.Versions;
+import dev.trivet.state.volumes.SliceMoves;
+import dev.trivet.state.volumes.index.IndexAudit;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.nio.file.Path;
@@ -55,7 +63,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Seeded programs of puts, copies, deletions, multipart uploads and versioning changes, with
- * conditions and quotas, against {@link VersionModel}. Each ends by deleting everything.
+ * conditions and quotas, against {@link VersionModel}. Each reaches feature level 7 on its way,
+ * packs small objects from then on, and ends by deleting everything.
  */
 @Tag("system")
 final class VersionModelTest {
@@ -102,6 +111,7 @@ final class VersionModelTest {
     private final Random random;
     private final Set<String> errors;
     private final VersionModel model = new VersionModel();
+    private final Map<ByteString, ByteString> packs = new HashMap<>();
 
     Run(ObjectMachine machine, long seed, Set<String> errors) {
       this.machine = machine;
@@ -132,9 +142,59 @@ final class VersionModelTest {
           case 12 -> compareReferences();
           default -> upload();
         }
+        if (step == STEPS / 4) {
+          machine.accept(FeatureLevel.raiseTo(FeatureLevel.LARGE_DATA).toBuilder());
+          machine.accept(
+              Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
+        } else if (step > STEPS / 4 && step % 8 == 0) {
+          machine.accept(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(3)));
+          pack();
+        }
         compareListings();
         compareRead(pick(KEYS));
       }
+    }
+
+    /** Moves some small versions, packed or not, into a new pack. */
+    private void pack() {
+      MoveSlices.Builder command =
+          MoveSlices.newBuilder()
+              .setVolumeId(SmallObjects.of(BUCKET).volume())
+              .setExtentId(new ExtentId(2, packs.size()).toByteString())
+              .setUploadBeganMillis(machine.millis);
+      ByteString bytes = ByteString.EMPTY;
+      for (Manifest version : smallVersions()) {
+        if (random.nextBoolean()) {
+          Slice content = smallContent(version);
+          command.addMoves(SliceMoves.moveOf(version.getVersion(), content));
+          bytes = bytes.concat(bytesOf(content));
+        }
+      }
+      packs.put(command.getExtentId(), bytes);
+      machine.accept(Command.newBuilder().setMoveSlices(command));
+    }
+
+    private List<Manifest> smallVersions() {
+      List<Manifest> found = new ArrayList<>();
+      model.keys.forEach(
+          (key, versions) ->
+              versions.stream()
+                  .filter(each -> each.body() != null)
+                  .map(each -> machine.read(rows -> Versions.require(rows, BUCKET, key, each.id())))
+                  .filter(Manifest::getIsInline)
+                  .forEach(found::add));
+      return found;
+    }
+
+    private Slice smallContent(Manifest version) {
+      return machine.read(rows -> SmallObjects.of(BUCKET).require(rows, version));
+    }
+
+    private ByteString bytesOf(Slice content) {
+      int offset = (int) content.getExtent().getOffset();
+      return packs
+          .getOrDefault(content.getExtent().getExtentId(), content.getInline())
+          .substring(offset, offset + (int) content.getLength());
     }
 
     private void configure(int step) {
@@ -151,7 +211,8 @@ final class VersionModelTest {
       String key = pick(KEYS);
       Content content =
           random.nextBoolean()
-              ? machine.inline("x".repeat(random.nextInt(9)))
+              ? machine.inline(
+                  "%03d".formatted(machine.steps.size()).repeat(random.nextInt(9) * 100))
               : machine.content(100, 1 + random.nextInt(100));
       ObjectCommand.Builder command = ObjectMachine.put(key, content);
       String error = addCondition(command.getPutBuilder().getConditionsBuilder(), key);
@@ -382,8 +443,7 @@ final class VersionModelTest {
         Manifest stored = machine.read(rows -> Versions.require(rows, BUCKET, key, version.id()));
         assertThat(stored.getSizeBytes()).isEqualTo(body.size());
         if (body.pieces().isEmpty()) {
-          ByteString inline = machine.read(rows -> ObjectQueries.inlineContent(rows, stored));
-          assertThat(inline).isEqualTo(body.inline());
+          assertThat(bytesOf(smallContent(stored))).isEqualTo(body.inline());
           continue;
         }
         long offset = random.nextLong(body.size());
@@ -415,7 +475,14 @@ final class VersionModelTest {
                 rows -> Objects.requireNonNull(ObjectQueries.extent(rows, id)).getReferences());
         found.put(id, references);
       }
-      assertThat(found).isEqualTo(model.references());
+      Map<ExtentId, Long> expected = new HashMap<>(model.references());
+      smallVersions().stream()
+          .map(this::smallContent)
+          .filter(Slice::hasExtent)
+          .forEach(
+              each -> expected.merge(ExtentId.of(each.getExtent().getExtentId()), 1L, Long::sum));
+      assertThat(found).isEqualTo(expected);
+      assertThat(machine.read(IndexAudit::isConsistent)).as("the index is consistent").isTrue();
     }
 
     private void deleteEverything() {

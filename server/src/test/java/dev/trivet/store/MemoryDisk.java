@@ -31,6 +31,9 @@ public final class MemoryDisk {
   /** Where the next scan of a view meets a bad sector; null: nowhere. */
   private @Nullable Table failing;
 
+  private final Map<Table, Long> rowsRead = new EnumMap<>(Table.class);
+  private long rowsWritten;
+
   /** An immutable snapshot of all tables. */
   public static final class Content {
     private final Map<Table, NavigableMap<byte[], byte[]>> tables;
@@ -70,6 +73,20 @@ public final class MemoryDisk {
   /** Opens a store on what was flushed. One that was open before has crashed. */
   public Store open() {
     return Store.open(NAME, OPTIONS, new Memory());
+  }
+
+  /** The look-ups and the steps of cursors that have reached a table so far. */
+  public long rowsRead(Table table) {
+    return rowsRead.getOrDefault(table, 0L);
+  }
+
+  /** The puts and deletions in all tables so far. */
+  public long rowsWritten() {
+    return rowsWritten;
+  }
+
+  private void countRead(Table table) {
+    rowsRead.merge(table, 1L, Long::sum);
   }
 
   /** The next scan of this table by a view fails. */
@@ -164,12 +181,13 @@ public final class MemoryDisk {
 
     @Override
     public Rows newest() {
-      return new View(rows, _ -> {});
+      return new View(rows, _ -> {}, MemoryDisk.this::countRead);
     }
 
     @Override
     public ReadView view(Runnable onClose) {
-      return new ReadView(new View(share(), MemoryDisk.this::read), onClose);
+      return new ReadView(
+          new View(share(), MemoryDisk.this::read, MemoryDisk.this::countRead), onClose);
     }
 
     @Override
@@ -224,6 +242,7 @@ public final class MemoryDisk {
       public void commit() {
         for (Map.Entry<Table, NavigableMap<byte[], byte @Nullable []>> table : writes.entrySet()) {
           NavigableMap<byte[], byte[]> target = own(table.getKey());
+          rowsWritten += table.getValue().size();
           for (Map.Entry<byte[], byte @Nullable []> row : table.getValue().entrySet()) {
             byte[] value = row.getValue();
             if (value == null) {
@@ -240,9 +259,10 @@ public final class MemoryDisk {
     }
   }
 
-  private record View(Content rows, Consumer<Table> onScan) implements Rows {
+  private record View(Content rows, Consumer<Table> onScan, Consumer<Table> onRow) implements Rows {
     @Override
     public byte @Nullable [] get(Table table, byte[] key) {
+      onRow.accept(table);
       return rows.of(table).get(key);
     }
 
@@ -265,21 +285,26 @@ public final class MemoryDisk {
       if (to != null) {
         part = part.headMap(to, false);
       }
-      return new Walk((isBackward ? part.descendingMap() : part).entrySet().iterator());
+      return new Walk(
+          (isBackward ? part.descendingMap() : part).entrySet().iterator(),
+          () -> onRow.accept(table));
     }
   }
 
   private static final class Walk implements Cursor {
     private final Iterator<Map.Entry<byte[], byte[]>> rows;
+    private final Runnable onRow;
     private byte[] key = {};
     private byte[] value = {};
 
-    Walk(Iterator<Map.Entry<byte[], byte[]>> rows) {
+    Walk(Iterator<Map.Entry<byte[], byte[]>> rows, Runnable onRow) {
       this.rows = rows;
+      this.onRow = onRow;
     }
 
     @Override
     public boolean next() {
+      onRow.run();
       if (!rows.hasNext()) {
         return false;
       }

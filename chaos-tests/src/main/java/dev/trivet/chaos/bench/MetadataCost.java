@@ -40,7 +40,7 @@ public final class MetadataCost {
   /** Just too large to be stored inline. */
   private static final int EXTENT_BYTES = 65 << 10;
 
-  /** The cleaner moves a volume's inline data to extents after ten seconds at rest. */
+  /** The cleaner moves inline data to extents after ten seconds at rest. */
   private static final Duration CLEANER_WAIT = Duration.ofSeconds(20);
 
   private final LocalCluster cluster;
@@ -99,7 +99,7 @@ public final class MetadataCost {
       measure(
           "objects of " + (bytes >> 10) + " KiB",
           count,
-          Duration.ZERO,
+          bytes == SMALL_BYTES ? CLEANER_WAIT : Duration.ZERO,
           name ->
               client.blobs().put(BUCKET, name, () -> new ByteArrayInputStream(randomBytes(bytes))));
     }

@@ -24,8 +24,8 @@ record BlobDownload(Manifest manifest, ObjectRange range, @Nullable ObjectRange 
         manifest.getSha256().isEmpty() && request.getLength() == 0 && !request.getAcceptsNoSha256();
     return new BlobDownload(
         manifest,
-        reader.range(manifest, request.getOffset(), length),
-        needsHash ? reader.range(manifest, 0, manifest.getSizeBytes()) : null);
+        reader.range(request.getBucket(), manifest, request.getOffset(), length),
+        needsHash ? reader.range(request.getBucket(), manifest, 0, manifest.getSizeBytes()) : null);
   }
 
   /** Sends the manifest, then the bytes. Blocks while the client is slower. */

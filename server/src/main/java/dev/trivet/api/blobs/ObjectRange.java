@@ -6,9 +6,10 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Piece;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Parts;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.store.Rows;
 import java.util.List;
 
@@ -28,14 +29,30 @@ public final class ObjectRange {
 
   /** Takes everything that must come from the same view as the manifest. */
   static ObjectRange of(
-      Rows rows, ExtentStorage extents, Manifest manifest, long offset, long length) {
+      Rows rows,
+      ExtentStorage extents,
+      String bucket,
+      Manifest manifest,
+      long offset,
+      long length) {
     long size = manifest.getSizeBytes();
     if (offset < 0 || offset > size || length < 0 || length > size - offset) {
       throw ErrorCode.INVALID_RANGE.exception(
           "offset " + Long.toUnsignedString(offset) + ", the blob has " + size + " bytes");
     }
     if (manifest.getIsInline()) {
-      ByteString whole = ObjectQueries.inlineContent(rows, manifest);
+      Slice content = SmallObjects.of(bucket).require(rows, manifest);
+      if (content.hasExtent()) {
+        Piece piece =
+            Piece.newBuilder()
+                .setExtent(SmallObjects.packOf(content))
+                .setOffset(content.getExtent().getOffset() + offset)
+                .setLength(length)
+                .build();
+        return new ObjectRange(
+            extents, ByteString.EMPTY, length == 0 ? List.of() : List.of(piece), length);
+      }
+      ByteString whole = content.getInline();
       return new ObjectRange(
           extents, whole.substring((int) offset, (int) (offset + length)), List.of(), length);
     }

@@ -73,13 +73,13 @@ public final class ObjectReader {
   }
 
   /**
-   * A range of a version that this reader returned. It can be read after the view is closed, even
-   * if the object is deleted meanwhile.
+   * A range of a version that this reader returned for the bucket. It can be read after the view is
+   * closed, even if the object is deleted meanwhile.
    *
    * @throws TrivetException INVALID_RANGE unless it lies within the object
    */
-  public ObjectRange range(Manifest manifest, long offset, long length) {
-    return ObjectRange.of(rows, extents, manifest, offset, length);
+  public ObjectRange range(String bucket, Manifest manifest, long offset, long length) {
+    return ObjectRange.of(rows, extents, bucket, manifest, offset, length);
   }
 
   /** Current versions. */

@@ -155,7 +155,7 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "a copied part has at most 5 GiB, got " + length + " bytes");
       }
-      range = reader.range(source, request.getOffset(), length);
+      range = reader.range(request.getSource().getBucket(), source, request.getOffset(), length);
       kind = reader.checkPart(part.getUpload(), part.getNumber(), length).getChecksum();
     }
     return writer.copyPart(part.getUpload(), part.getNumber(), range, kind.getAlgorithm());

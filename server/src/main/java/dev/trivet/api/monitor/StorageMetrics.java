@@ -8,8 +8,11 @@ import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.index.SpaceTotals;
 import dev.trivet.store.Rows;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.DoubleStream;
@@ -31,6 +34,21 @@ final class StorageMetrics {
   void addTo(MetricsPage page, Rows rows, int nameLimit) {
     addVolumes(page, rows, nameLimit);
     addBuckets(page, ObjectQueries.buckets(rows, MAX_BUCKETS), nameLimit);
+    addPacks(page, rows);
+  }
+
+  private static void addPacks(MetricsPage page, Rows rows) {
+    List<SpaceTotals> all = new ArrayList<>();
+    SpaceTotals.forEach(
+        rows, SmallObjects.FIRST_VOLUME, MAX_BUCKETS, (_, totals) -> all.add(totals));
+    page.gauge(
+        "trivet_buckets_unpacked_bytes",
+        "Small objects in the store that wait to be packed.",
+        all.stream().mapToLong(SpaceTotals::inlineBytes).sum());
+    page.gauge(
+        "trivet_buckets_dead_bytes",
+        "Deleted objects that packs still hold.",
+        all.stream().mapToLong(SpaceTotals::deadBytes).sum());
   }
 
   private void addVolumes(MetricsPage page, Rows rows, int nameLimit) {

@@ -88,7 +88,10 @@ public final class FeatureLevel {
       case OBJECT ->
           command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;
-      case MOVE_SLICES, RECORD_DEAD_BYTES -> EXTENDED_STORAGE;
+      // Such an id stands for a bucket's small objects.
+      case MOVE_SLICES ->
+          command.getMoveSlices().getVolumeId() >= 1L << 62 ? LARGE_DATA : EXTENDED_STORAGE;
+      case RECORD_DEAD_BYTES -> EXTENDED_STORAGE;
       case VOLUME_SNAPSHOT -> EXTENDED_STORAGE;
       case UPDATE_MOUNT -> command.getUpdateMount().getPublish() ? SHORT_LEASES : EXTENDED_STORAGE;
       case DESCRIBE_SESSION -> BOUNDED_COMMANDS;

@@ -61,6 +61,8 @@ public enum Counter {
   MOVE_BYTES_PER_SECOND("move-bandwidth", 32L << 20),
   /** How many volumes are in the trash. */
   TRASH_COUNT("trash-count", 0),
+  /** The volume id at which the next step of the sweep starts. From feature level 7 on. */
+  SWEEP_TURN("sweep-turn", 0),
   /** The last epoch given to a journal. */
   JOURNAL_EPOCH("journal-epoch", 0),
   /** The log index at which all journals were last sealed. */

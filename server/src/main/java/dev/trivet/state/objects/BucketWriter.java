@@ -6,6 +6,7 @@ import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.BucketRecordOrBuilder;
 import dev.trivet.state.entry.Counter;
@@ -61,6 +62,11 @@ final class BucketWriter {
 
   /** Makes a manifest the key's latest version, and takes references to its bytes. */
   Manifest add(String key, Manifest.Builder manifest, ByteString inline) {
+    return add(key, manifest, SmallObjects.inline(inline));
+  }
+
+  /** The same for an inline manifest whose bytes may be in a pack. */
+  Manifest add(String key, Manifest.Builder manifest, Slice inline) {
     boolean isVersioned = bucket.getVersioning() == Versioning.ENABLED;
     if (!manifest.getIsDeleteMarker()) {
       ObjectLocks.applyDefault(before, manifest, context.timeMillis());
@@ -125,6 +131,8 @@ final class BucketWriter {
       if (newest != null && !newest.getIsDeleteMarker()) {
         deleteOld(key, newest);
         putCurrent(key, newest);
+        // The backfill may have passed the current versions, and not yet have reached this one.
+        SmallObjects.of(name).mark(rows, newest);
       }
     }
   }
@@ -216,12 +224,12 @@ final class BucketWriter {
     return ObjectRows.versionKey(name, key, version.getVersion());
   }
 
-  private void retainBytes(Manifest version, ByteString inline) {
+  private void retainBytes(Manifest version, Slice inline) {
     for (Extent extent : version.getExtentsList()) {
       ExtentReferences.retain(context, ExtentId.of(extent.getId()), extent.getSizeBytes());
     }
     if (version.getIsInline()) {
-      rows.put(Table.INLINE, ObjectRows.number(version.getVersion()), inline.toByteArray());
+      SmallObjects.of(name).add(context, version, inline);
     }
     if (version.getPartsId() != 0) {
       Parts.countReferences(rows, version.getPartsId(), 1);
@@ -229,14 +237,14 @@ final class BucketWriter {
   }
 
   private void releaseBytes(Manifest version) {
-    releaseBytes(context, version);
+    releaseBytes(context, name, version);
   }
 
-  static void releaseBytes(EntryContext context, Manifest version) {
+  static void releaseBytes(EntryContext context, String bucket, Manifest version) {
     Batch rows = context.rows();
     Parts.releaseExtents(context, version);
     if (version.getIsInline()) {
-      rows.delete(Table.INLINE, ObjectRows.number(version.getVersion()));
+      SmallObjects.of(bucket).remove(context, version.getVersion());
     }
     if (version.getPartsId() != 0) {
       Parts.countReferences(rows, version.getPartsId(), -1);

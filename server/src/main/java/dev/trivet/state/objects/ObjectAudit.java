@@ -1,16 +1,14 @@
 package dev.trivet.state.objects;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.Upload;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -20,11 +18,15 @@ import org.jspecify.annotations.Nullable;
 public final class ObjectAudit {
   private static final byte[] START = {};
 
+  private interface VersionVisitor {
+    void accept(String bucket, String description, Manifest manifest);
+  }
+
   private ObjectAudit() {}
 
-  /** Reports each reference that a manifest or a part holds. */
+  /** Reports each reference that a manifest or a part holds. Those to packs are held by slices. */
   public static void forEachReference(Rows rows, Consumer<ExtentId> sink) {
-    forEachVersion(rows, (_, manifest) -> extents(manifest).forEach(sink));
+    forEachVersion(rows, (_, _, manifest) -> extents(manifest).forEach(sink));
     forEachPart(rows, START, null, part -> extents(part).forEach(sink));
   }
 
@@ -32,8 +34,9 @@ public final class ObjectAudit {
   public static void forEachUser(Rows rows, Predicate<ExtentId> isSelected, Consumer<String> sink) {
     forEachVersion(
         rows,
-        (name, manifest) -> {
+        (bucket, name, manifest) -> {
           if (extents(manifest).anyMatch(isSelected)
+              || isPackedIn(rows, bucket, manifest, isSelected)
               || (manifest.getPartsId() != 0
                   && partsUse(rows, manifest.getPartsId(), Parts.COMPLETED, isSelected))) {
             sink.accept(name);
@@ -45,7 +48,8 @@ public final class ObjectAudit {
         if (partsUse(rows, ObjectRows.parseId(upload.getUploadId()), Parts.UPLOADED, isSelected)) {
           sink.accept(
               "%s/%s (upload %s)"
-                  .formatted(bucketIn(cursor.key()), upload.getKey(), upload.getUploadId()));
+                  .formatted(
+                      ObjectRows.bucketIn(cursor.key()), upload.getKey(), upload.getUploadId()));
         }
       }
     }
@@ -55,8 +59,8 @@ public final class ObjectAudit {
   public static void checkSizes(Rows rows, Consumer<String> problems) {
     forEachVersion(
         rows,
-        (name, manifest) -> {
-          long stored = storedBytes(rows, manifest);
+        (bucket, name, manifest) -> {
+          long stored = storedBytes(rows, bucket, manifest);
           if (stored != manifest.getSizeBytes()) {
             problems.accept(
                 "blob %s has a size of %d bytes, but its content has %d"
@@ -65,10 +69,10 @@ public final class ObjectAudit {
         });
   }
 
-  private static long storedBytes(Rows rows, Manifest manifest) {
+  private static long storedBytes(Rows rows, String bucket, Manifest manifest) {
     if (manifest.getIsInline()) {
-      byte[] content = rows.get(Table.INLINE, ObjectRows.number(manifest.getVersion()));
-      return content == null ? 0 : content.length;
+      Slice content = SmallObjects.of(bucket).find(rows, manifest.getVersion());
+      return content == null ? 0 : content.getLength();
     }
     long[] bytes = {manifest.getExtentsList().stream().mapToLong(Extent::getSizeBytes).sum()};
     if (manifest.getPartsId() != 0) {
@@ -78,27 +82,38 @@ public final class ObjectAudit {
     return bytes[0];
   }
 
-  private static void forEachVersion(Rows rows, BiConsumer<String, Manifest> sink) {
+  private static void forEachVersion(Rows rows, VersionVisitor sink) {
     try (Cursor cursor = rows.scan(Table.OBJECT, START, null)) {
       while (cursor.next()) {
-        String bucket = bucketIn(cursor.key());
+        String bucket = ObjectRows.bucketIn(cursor.key());
         sink.accept(
+            bucket,
             bucket + "/" + ObjectRows.nameIn(cursor.key(), bucket),
             ObjectRows.manifest(cursor.value()));
       }
     }
     try (Cursor cursor = rows.scan(Table.OBJECT_VERSION, START, null)) {
       while (cursor.next()) {
-        String bucket = bucketIn(cursor.key());
+        String bucket = ObjectRows.bucketIn(cursor.key());
         Manifest manifest = ObjectRows.manifest(cursor.value());
         String version =
             manifest.getIsVersioned() ? "%016x".formatted(manifest.getVersion()) : "null";
         sink.accept(
+            bucket,
             "%s/%s (version %s)"
                 .formatted(bucket, ObjectRows.nameInNumbered(cursor.key(), bucket), version),
             manifest);
       }
     }
+  }
+
+  private static boolean isPackedIn(
+      Rows rows, String bucket, Manifest manifest, Predicate<ExtentId> isSelected) {
+    Slice content =
+        manifest.getIsInline() ? SmallObjects.of(bucket).find(rows, manifest.getVersion()) : null;
+    return content != null
+        && content.hasExtent()
+        && isSelected.test(SmallObjects.idOfPack(content));
   }
 
   private static boolean partsUse(Rows rows, long id, byte kind, Predicate<ExtentId> isSelected) {
@@ -128,13 +143,5 @@ public final class ObjectAudit {
 
   private static Stream<ExtentId> extents(Part part) {
     return part.getPiecesList().stream().map(piece -> ExtentId.of(piece.getExtent().getId()));
-  }
-
-  private static String bucketIn(byte[] key) {
-    int end = 0;
-    while (key[end] != 0) {
-      end++;
-    }
-    return new String(key, 0, end, UTF_8);
   }
 }

@@ -35,6 +35,14 @@ final class ObjectRows {
     return (bucket + '\0' + key).getBytes(UTF_8);
   }
 
+  static String bucketIn(byte[] key) {
+    int end = 0;
+    while (key[end] != 0) {
+      end++;
+    }
+    return new String(key, 0, end, UTF_8);
+  }
+
   static String nameIn(byte[] objectKey, String bucket) {
     int start = bucketKey(bucket).length + 1;
     return new String(objectKey, start, objectKey.length - start, UTF_8);

@@ -1,6 +1,5 @@
 package dev.trivet.state.objects;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.objects.Manifests;
@@ -19,6 +18,7 @@ import dev.trivet.proto.blobs.PutObject;
 import dev.trivet.proto.blobs.Retention;
 import dev.trivet.proto.blobs.UpdateObject;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -90,10 +90,10 @@ public final class ObjectWrites {
     ObjectConditions.check(command.getSourceConditions(), source);
     ObjectConditions.check(command.getConditions(), bucket.current(command.getKey()));
 
-    ByteString inline =
+    Slice inline =
         source.getIsInline()
-            ? ObjectQueries.inlineContent(context.rows(), source)
-            : ByteString.EMPTY;
+            ? SmallObjects.of(from.getBucket()).require(context.rows(), source)
+            : Slice.getDefaultInstance();
     Manifest stored = bucket.add(command.getKey(), copyOf(source, command), inline);
     bucket.save();
     boolean hasIds = sourceBucket.getVersioning() != Versioning.UNVERSIONED;

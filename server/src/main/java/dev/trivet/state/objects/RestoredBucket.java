@@ -8,10 +8,13 @@ import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
+import dev.trivet.proto.files.ExtentRange;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.RestoredIds;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
@@ -83,16 +86,38 @@ public final class RestoredBucket {
     SavedObject saved = RestoredIds.parse(SavedObject.parser(), row.getValue());
     Manifest.Builder manifest = saved.getManifest().toBuilder();
     manifest.setVersion(number(manifest.getVersion()));
-    manifest.getExtentsBuilderList().forEach(this::retain);
     if (manifest.getIsInline()) {
-      byte[] content = saved.getInlineContent().toByteArray();
-      rows.put(Table.INLINE, ObjectRows.number(manifest.getVersion()), content);
+      if (manifest.getExtentsCount() > 0 && FeatureLevel.in(rows) >= FeatureLevel.LARGE_DATA) {
+        SmallObjects.of(name).add(context, manifest, packed(saved));
+        manifest.clearExtents();
+      } else {
+        SmallObjects.of(name).add(context, manifest, SmallObjects.inline(saved.getInlineContent()));
+      }
     }
+    manifest.getExtentsBuilderList().forEach(this::retain);
     if (manifest.getPartsId() != 0) {
       manifest.setPartsId(partsId(manifest.getPartsId()));
       Parts.countReferences(rows, manifest.getPartsId(), 1);
     }
     return manifest.build();
+  }
+
+  private Slice packed(SavedObject saved) {
+    Extent pack = saved.getManifest().getExtents(0);
+    long offset = saved.getPackOffset();
+    long length = saved.getManifest().getSizeBytes();
+    if (offset < 0
+        || offset > pack.getSizeBytes()
+        || length <= 0
+        || length > pack.getSizeBytes() - offset) {
+      throw malformed();
+    }
+    ExtentRange.Builder range =
+        ExtentRange.newBuilder()
+            .setExtentId(ids.extent(pack.getId()).toByteString())
+            .setOffset(offset)
+            .setSizeBytes(pack.getSizeBytes());
+    return Slice.newBuilder().setLength(length).setExtent(range).build();
   }
 
   private void part(ByteString sourceKey, Part source) {
@@ -172,7 +197,7 @@ public final class RestoredBucket {
             return false;
           }
           if (table != Table.NULL_VERSION) {
-            BucketWriter.releaseBytes(context, ObjectRows.manifest(cursor.value()));
+            BucketWriter.releaseBytes(context, name, ObjectRows.manifest(cursor.value()));
           }
           rows.delete(table, cursor.key());
           rows.relieve();

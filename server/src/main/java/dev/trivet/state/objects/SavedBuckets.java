@@ -6,6 +6,7 @@ import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.backup.ChunkWriter;
 import dev.trivet.store.Cursor;
@@ -27,13 +28,13 @@ public final class SavedBuckets {
     try (Cursor cursor = rows.scanBackward(Table.OBJECT_VERSION, from, to)) {
       while (cursor.next()) {
         String key = ObjectRows.nameInNumbered(cursor.key(), name);
-        out.add(Table.OBJECT_VERSION, key.getBytes(UTF_8), object(rows, cursor.value(), out));
+        out.add(Table.OBJECT_VERSION, key.getBytes(UTF_8), object(rows, name, cursor.value(), out));
       }
     }
     try (Cursor cursor = rows.scan(Table.OBJECT, from, to)) {
       while (cursor.next()) {
         String key = ObjectRows.nameIn(cursor.key(), name);
-        out.add(Table.OBJECT, key.getBytes(UTF_8), object(rows, cursor.value(), out));
+        out.add(Table.OBJECT, key.getBytes(UTF_8), object(rows, name, cursor.value(), out));
       }
     }
     out.flush();
@@ -49,7 +50,7 @@ public final class SavedBuckets {
   }
 
   /** Writes the version's parts, and returns its own row. */
-  private static byte[] object(Rows rows, byte[] row, ChunkWriter out) {
+  private static byte[] object(Rows rows, String bucket, byte[] row, ChunkWriter out) {
     Manifest manifest = ObjectRows.manifest(row);
     if (manifest.getPartsId() != 0) {
       try (Cursor cursor = Parts.scanCompleted(rows, manifest.getPartsId())) {
@@ -63,7 +64,14 @@ public final class SavedBuckets {
     manifest.getExtentsList().forEach(extent -> out.refer(extent.getId()));
     SavedObject.Builder saved = SavedObject.newBuilder().setManifest(manifest);
     if (manifest.getIsInline()) {
-      saved.setInlineContent(ObjectQueries.inlineContent(rows, manifest));
+      Slice content = SmallObjects.of(bucket).require(rows, manifest);
+      saved.setInlineContent(content.getInline());
+      if (content.hasExtent()) {
+        // Readers of a backup look in the manifest for the extents that an object needs.
+        saved.getManifestBuilder().addExtents(SmallObjects.packOf(content));
+        saved.setPackOffset(content.getExtent().getOffset());
+        out.refer(content.getExtent().getExtentId());
+      }
     }
     return ObjectRows.encode(saved.build());
   }

@@ -14,6 +14,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
+import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.layers.FileRows;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.StepBudget;
@@ -40,7 +41,7 @@ public final class SliceMoves {
   private final ExtentId target;
   private final long targetBytes;
 
-  /** Null if the volume is destroyed. */
+  /** Null if the volume is destroyed, and for small objects. */
   private final @Nullable FileRows files;
 
   /** False while the volume may have discarded rows, which must not be joined with live ones. */
@@ -93,7 +94,9 @@ public final class SliceMoves {
     moves.retainTarget();
     long targetOffset = 0;
     for (SliceMove move : command.getMovesList()) {
-      if (move.getGeneration() == 0) {
+      if (SmallObjects.isPseudoVolume(moves.volume)) {
+        moves.applyToObject(move, targetOffset);
+      } else if (move.getGeneration() == 0) {
         moves.apply(move, targetOffset);
       } else {
         moves.applyToSaved(move, targetOffset);
@@ -134,6 +137,15 @@ public final class SliceMoves {
           moveIfUnchanged(part, move, targetOffset);
         }
       }
+    }
+  }
+
+  private void applyToObject(SliceMove move, long targetOffset) {
+    SmallObjects objects = new SmallObjects(volume);
+    Slice slice = objects.findMovable(context.rows(), move.getContent());
+    if (slice != null && slice.getLength() == move.getLength() && isUnchanged(slice, move)) {
+      objects.move(context.rows(), move.getContent(), inTarget(slice, targetOffset));
+      releaseSource(slice);
     }
   }
 
@@ -210,7 +222,12 @@ public final class SliceMoves {
   }
 
   private void retainTarget() {
-    ExtentReferences.retainForVolume(context, target, targetBytes, volume);
+    if (SmallObjects.isPseudoVolume(volume)) {
+      // As a blob's extent, it gets the longer grace period of downloads when it becomes garbage.
+      ExtentReferences.retain(context, target, targetBytes);
+    } else {
+      ExtentReferences.retainForVolume(context, target, targetBytes, volume);
+    }
   }
 
   private static ByteString sha256(ByteString bytes) {

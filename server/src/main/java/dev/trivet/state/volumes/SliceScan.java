@@ -1,6 +1,8 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.proto.files.Slice;
+import dev.trivet.state.objects.SmallObjects;
+import dev.trivet.state.volumes.index.SliceKey;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
@@ -42,6 +44,26 @@ public final class SliceScan {
   public SliceScan(long volume) {
     this.volume = volume;
     this.next = VolumeRows.number(volume);
+  }
+
+  /** Reads one slice; null if it is gone or a scan would leave it out. */
+  public static @Nullable FileSlice find(Rows rows, long volume, SliceKey key) {
+    byte[] row = VolumeRows.slice(volume, key.content(), key.offset());
+    Slice slice;
+    if (SmallObjects.isPseudoVolume(volume)) {
+      slice = new SmallObjects(volume).findMovable(rows, key.content());
+    } else if (key.generation() != 0) {
+      slice =
+          VolumeRows.find(
+              rows, Table.SAVED_ROW, SavedRows.sliceKey(row, key.generation()), Slice.parser());
+    } else if (Sweep.isPending(rows, volume, key.content())) {
+      return null;
+    } else {
+      slice = VolumeRows.find(rows, Table.SLICE, row, Slice.parser());
+    }
+    return slice != null && SliceMap.hasData(slice)
+        ? new FileSlice(key.content(), slice, key.generation())
+        : null;
   }
 
   public boolean isAtEnd() {

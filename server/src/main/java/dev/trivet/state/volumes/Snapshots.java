@@ -7,6 +7,7 @@ import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Rows;
 import java.util.List;
@@ -156,7 +157,16 @@ final class Snapshots {
         context,
         id,
         state -> setNewest(state, SnapshotTable.newest(context.rows(), id, state.getGeneration())));
-    Sweep.savedRows(context, id);
+    if (!SpaceIndex.isComplete(context.rows())) {
+      Sweep.savedRows(context, id);
+      return;
+    }
+    VolumeSnapshot next = SnapshotTable.after(context.rows(), id, snapshot.getGeneration());
+    long end =
+        next == null
+            ? volume(context.rows(), id).getSnapshots().getGeneration() + 1
+            : next.getGeneration();
+    Sweep.generations(context, id, snapshot.getGeneration(), end);
   }
 
   private static SnapshotState.Builder setNewest(

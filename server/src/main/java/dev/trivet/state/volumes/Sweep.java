@@ -5,8 +5,11 @@ import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ExtentReferences;
+import dev.trivet.state.volumes.index.GenerationPruning;
 import dev.trivet.state.volumes.layers.FileRows;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.StepBudget;
@@ -30,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * their letters, which matters: a clone is filled before anything is removed from it, and a
  * rollback, which may bring files back, waits until their removal is complete.
  *
+ * <p>From feature level 7 on volumes take turns: a step starts after the volume that used up the
+ * previous one.
+ *
  * <p>Quotas do not wait for this: a file's bytes are subtracted when it is removed.
  */
 public final class Sweep {
@@ -39,6 +45,7 @@ public final class Sweep {
   private static final byte MOUNT = 'm';
   private static final byte ROLLBACK = 'r';
   private static final byte SAVED_ROWS = 's';
+  private static final byte GENERATIONS = 't';
   private static final byte VOLUME = 'v';
 
   /** A step ends after the slice that takes it over this limit. Inline bytes count. */
@@ -46,6 +53,8 @@ public final class Sweep {
 
   private static final int MAX_STEP_ROWS = 4096;
   static final byte[] FROM_THE_START = VolumeRows.number(0);
+
+  private static final byte[] FIRST_JOB = {};
 
   private final EntryContext context;
   private int rowsLeft;
@@ -108,6 +117,14 @@ public final class Sweep {
     mark(context, volume, SAVED_ROWS, pass);
   }
 
+  /** Like {@link #savedRows}, for a range of generations that has lost its only snapshot. */
+  static void generations(EntryContext context, long volume, long from, long to) {
+    context
+        .rows()
+        .put(
+            Table.SWEEP, row(volume, GENERATIONS, from), GenerationPruning.start(volume, from, to));
+  }
+
   /** Queues the unlinked files that a session held open. */
   static void session(EntryContext context, long volume, long session) {
     mark(context, volume, MOUNT, session);
@@ -137,6 +154,12 @@ public final class Sweep {
     return rows.get(Table.SWEEP, row(volume, CONTENT, content)) != null;
   }
 
+  /** The generation of the last snapshot that can reach the slices under this number. */
+  static long lastGenerationOf(Rows rows, long volume, long content) {
+    byte[] job = rows.get(Table.SWEEP, row(volume, CONTENT, content));
+    return job == null ? Long.MAX_VALUE : VolumeRows.number(job);
+  }
+
   /** Whether a step could work on this row of a backup, whose key lacks the volume's id. */
   static boolean isWellFormed(ByteString key, ByteString value) {
     return key.size() == 1 + Long.BYTES
@@ -152,7 +175,7 @@ public final class Sweep {
     return switch (row[Long.BYTES]) {
       case CONTENT -> value;
       case ROLLBACK -> FROM_THE_START;
-      case FILL_CLONE, DEFERRED, MOUNT, SAVED_ROWS -> null;
+      case FILL_CLONE, DEFERRED, MOUNT, SAVED_ROWS, GENERATIONS -> null;
       default ->
           throw new IllegalStateException(
               "a backup does not know sweeps of kind " + row[Long.BYTES]);
@@ -164,21 +187,46 @@ public final class Sweep {
   }
 
   private void run() {
+    boolean takesTurns = FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA;
+    long turn = takesTurns ? context.get(Counter.SWEEP_TURN) : 0;
+    long nextTurn = 0;
+    byte[] from = turn == 0 ? FIRST_JOB : VolumeRows.number(turn);
     while (rowsLeft > 0 && bytesLeft > 0) {
-      byte[] row;
-      byte[] position;
-      try (Cursor cursor = context.rows().scan(Table.SWEEP, new byte[0], null)) {
-        if (!cursor.next()) {
-          return;
+      byte[] row = workOnFirstJob(from);
+      if (row == null) {
+        nextTurn = 0;
+        if (from.length == 0) {
+          break;
         }
-        row = cursor.key();
-        position = cursor.value();
-      }
-      if (isDone(row, position)) {
-        context.rows().delete(Table.SWEEP, row);
-        rowsLeft--;
+        from = FIRST_JOB;
+      } else if (takesTurns) {
+        long volume = VolumeRows.number(row);
+        nextTurn = volume + 1;
+        // Other kinds may queue jobs that sort before their own.
+        from = row[Long.BYTES] == CONTENT ? row : VolumeRows.number(volume);
       }
     }
+    if (nextTurn != turn) {
+      context.set(Counter.SWEEP_TURN, nextTurn);
+    }
+  }
+
+  /** Returns the job's row; null if there is none from this key on. */
+  private byte @Nullable [] workOnFirstJob(byte[] from) {
+    byte[] row;
+    byte[] position;
+    try (Cursor cursor = context.rows().scan(Table.SWEEP, from, null)) {
+      if (!cursor.next()) {
+        return null;
+      }
+      row = cursor.key();
+      position = cursor.value();
+    }
+    if (isDone(row, position)) {
+      context.rows().delete(Table.SWEEP, row);
+      rowsLeft--;
+    }
+    return row;
   }
 
   private boolean isDone(byte[] row, byte[] position) {
@@ -194,6 +242,7 @@ public final class Sweep {
       case MOUNT -> removeOpenFiles(row, volume, number, reached);
       case ROLLBACK -> resume(row, position, Rollback::step);
       case SAVED_ROWS -> resume(row, position, Sweep::prune);
+      case GENERATIONS -> resume(row, position, Sweep::pruneGenerations);
       case VOLUME -> {
         byte[] from = VolumeRows.number(volume);
         byte[] to = VolumeRows.number(volume + 1);
@@ -251,6 +300,15 @@ public final class Sweep {
     byte[] from =
         Arrays.equals(position, FROM_THE_START) ? VolumeRows.number(volume.getId()) : position;
     byte[] next = SavedRows.prune(context, from, budget);
+    if (next == null) {
+      Snapshots.requestSurvey(context, volume.getId());
+    }
+    return next;
+  }
+
+  private static byte @Nullable [] pruneGenerations(
+      EntryContext context, VolumeRecord volume, byte[] position, StepBudget budget) {
+    byte[] next = GenerationPruning.step(context, volume.getId(), position, budget);
     if (next == null) {
       Snapshots.requestSurvey(context, volume.getId());
     }

@@ -115,7 +115,7 @@ public final class Copies {
       Checksum stored = manifest.getChecksum();
       if (algorithm != Algorithm.NONE
           && (stored.getAlgorithm() != algorithm || stored.getIsComposite())) {
-        toDigest = reader.range(manifest, 0, manifest.getSizeBytes());
+        toDigest = reader.range(source.getBucket(), manifest, 0, manifest.getSizeBytes());
         copy.getSourceConditionsBuilder().setVersionIs(manifest.getVersion());
       }
     }
@@ -199,7 +199,7 @@ public final class Copies {
         throw S3Error.ENTITY_TOO_LARGE.exception("A part has at most 5 GiB");
       }
       upload = reader.checkPart(name, number, range.length());
-      content = reader.range(manifest, range.offset(), range.length());
+      content = reader.range(source.getBucket(), manifest, range.offset(), range.length());
       setSourceVersion(call, source, Manifests.versionId(manifest));
     }
     Part part =

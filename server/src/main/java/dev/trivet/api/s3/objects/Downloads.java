@@ -76,7 +76,7 @@ public final class Downloads {
         call.exchange().begin(status, range.length());
         return;
       }
-      content = reader.range(manifest, range.offset(), range.length());
+      content = reader.range(call.bucket(), manifest, range.offset(), range.length());
     }
     send(call, status, content);
   }

@@ -67,6 +67,16 @@ public final class SavedRows {
     return RowKeys.rowKeyOf(savedKey);
   }
 
+  /** The table of the row that was saved. */
+  public static Table tableOf(byte[] savedKey) {
+    return RowKeys.tableOf(savedKey);
+  }
+
+  /** Whether two saved keys differ at most in their generation. */
+  public static boolean isSameRow(byte[] first, byte[] second) {
+    return RowKeys.isSameRow(first, second);
+  }
+
   public static long generationOf(byte[] savedKey) {
     return RowKeys.generationOf(savedKey);
   }
@@ -108,6 +118,36 @@ public final class SavedRows {
       }
     }
     return null;
+  }
+
+  /**
+   * Deletes one saved row if it serves no snapshot, by the rule of {@link #prune}.
+   *
+   * @param newest the newest snapshot up to the row's generation; the default instance for none
+   * @return the size of the values that were read
+   */
+  public static int pruneRow(EntryContext context, byte[] savedKey, VolumeSnapshot newest) {
+    Table table = RowKeys.tableOf(savedKey);
+    byte[] key = RowKeys.rowKeyOf(savedKey);
+    int bytes = 0;
+    if (RowKeys.isBelow(key, newest.getNextInode())) {
+      try (Cursor older =
+          context
+              .rows()
+              .scan(Table.SAVED_ROW, RowKeys.saved(table, key, newest.getGeneration()), savedKey)) {
+        if (!older.next()) {
+          return 0;
+        }
+        bytes = older.value().length;
+      }
+    }
+    byte[] value = context.rows().get(Table.SAVED_ROW, savedKey);
+    if (value == null) {
+      return bytes;
+    }
+    context.rows().delete(Table.SAVED_ROW, savedKey, value);
+    release(context, table, value);
+    return bytes + value.length;
   }
 
   /** The key's first saved value from a generation on; null if there is none. */

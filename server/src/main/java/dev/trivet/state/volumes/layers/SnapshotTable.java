@@ -57,6 +57,17 @@ public final class SnapshotTable {
     }
   }
 
+  /** The oldest snapshot after a generation; null if there is none. */
+  public static @Nullable VolumeSnapshot after(Rows rows, long volume, long generation) {
+    try (Cursor cursor =
+        rows.scan(
+            Table.VOLUME_SNAPSHOT,
+            RowKeys.pair(volume, generation + 1),
+            RowKeys.start(volume + 1))) {
+      return cursor.next() ? parse(cursor.value()) : null;
+    }
+  }
+
   public static void put(Batch rows, VolumeSnapshot snapshot) {
     rows.put(Table.VOLUME_SNAPSHOT, keyOf(snapshot), snapshot.toByteArray());
   }
