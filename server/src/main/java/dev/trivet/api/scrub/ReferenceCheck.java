@@ -10,8 +10,10 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectAudit;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.RowHash;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
@@ -19,18 +21,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recounts the references to every extent. It takes a limited number of extents at a time, in the
- * order of their ids, and reads all rows that hold references once for each such range.
+ * Recounts the references to every extent. One scan compares sums of the extents' hashes, in a
+ * fixed number of groups. Only the extents of groups that differ are then counted one by one: a
+ * limited number at a time, with a scan of all references for each such range.
  */
 final class ReferenceCheck {
   /** About 12 MiB of heap. */
   static final int EXTENTS_PER_PASS = 100_000;
 
+  private static final int GROUP_BITS = 16;
   private static final byte[] START = {};
 
   private final Rows rows;
   private final int extentsPerPass;
   private final Consumer<String> problems;
+
+  /** For each group, the hashes of the references that were found minus those that are recorded. */
+  private final long[] differences = new long[1 << GROUP_BITS];
 
   private static final class Count {
     final long recorded;
@@ -51,10 +58,37 @@ final class ReferenceCheck {
   }
 
   void run() {
+    forEachReference(id -> add(id, 1));
+    try (Cursor cursor = rows.scan(Table.EXTENT, START, null)) {
+      while (cursor.next()) {
+        add(ExtentId.of(cursor.key()), -parse(ExtentRecord.parser(), cursor).getReferences());
+      }
+    }
+    if (Arrays.stream(differences).allMatch(difference -> difference == 0)) {
+      return;
+    }
     ExtentId from = new ExtentId(0, 0);
     while (from != null) {
       from = checkRange(from);
     }
+  }
+
+  private void add(ExtentId id, long references) {
+    long hash = hash(id);
+    differences[group(hash)] += references * hash;
+  }
+
+  private boolean isSuspect(ExtentId id) {
+    return differences[group(hash(id))] != 0;
+  }
+
+  /** It is odd, so that no wrong count can cancel out. */
+  private static long hash(ExtentId id) {
+    return RowHash.of(Table.EXTENT, id.toBytes()) | 1;
+  }
+
+  private static int group(long hash) {
+    return (int) (hash >>> (Long.SIZE - GROUP_BITS));
   }
 
   /** Returns the first id of the next range, or null after the last one. */
@@ -63,7 +97,7 @@ final class ReferenceCheck {
     ExtentId end = load(from, counts);
     forEachReference(
         id -> {
-          if (id.compareTo(from) >= 0 && (end == null || id.compareTo(end) < 0)) {
+          if (isSuspect(id) && id.compareTo(from) >= 0 && (end == null || id.compareTo(end) < 0)) {
             Count count = counts.get(id);
             if (count == null) {
               problems.accept("extent " + id + " is in use, but has no reference count");
@@ -87,6 +121,9 @@ final class ReferenceCheck {
     try (Cursor cursor = rows.scan(Table.EXTENT, from.toBytes(), null)) {
       while (cursor.next()) {
         ExtentId id = ExtentId.of(cursor.key());
+        if (!isSuspect(id)) {
+          continue;
+        }
         if (counts.size() == extentsPerPass) {
           return id;
         }

@@ -16,6 +16,7 @@ import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.PunchHole;
 import dev.trivet.proto.files.Slice;
+import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -23,12 +24,16 @@ import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.volumes.SnapshotAudit;
+import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
+import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -126,9 +131,7 @@ final class StoredDataTest {
 
   @Test
   void snapshotsAndUnfilledClonesAreCheckedAndNamed() {
-    Command.Builder snapshot = Command.newBuilder();
-    snapshot.getVolumeSnapshotBuilder().getCreateBuilder().addVolumes("data").setName("old");
-    apply(snapshot);
+    snapshot("old");
     apply(
         Command.newBuilder()
             .setCreateVolume(CreateVolume.newBuilder().setName("clone").setFrom("data@old")));
@@ -160,6 +163,74 @@ final class StoredDataTest {
               "extent " + CURRENT + " is in use, but has no reference count",
               "extent " + UPLOADED_PART + " has a reference count of 2, but 1 references");
     }
+  }
+
+  @Test
+  void correctReferenceCountsTakeOneScanHoweverManyExtentsThereAre() {
+    MemoryDisk disk = new MemoryDisk();
+    try (Store copy = disk.open();
+        ReadView view = store.view()) {
+      Batch rows = copy.begin();
+      for (Table table :
+          List.of(Table.SLICE, Table.EXTENT, Table.OBJECT, Table.OBJECT_VERSION, Table.PART)) {
+        try (Cursor cursor = view.scan(table, new byte[0], null)) {
+          while (cursor.next()) {
+            rows.put(table, cursor.key(), cursor.value());
+          }
+        }
+      }
+      copy.commit(rows, next());
+      long before = disk.rowsRead(Table.SLICE);
+
+      new ReferenceCheck(copy.begin(), 1, problem -> assertThat(problem).isNull()).run();
+
+      assertThat(disk.rowsRead(Table.SLICE) - before).isEqualTo(100 + 1);
+    }
+  }
+
+  @Test
+  void theLossOfAnySavedRowMakesOnlyItsSnapshotSuspect() {
+    snapshot("old");
+    mutate(Operation.newBuilder().setPunchHole(PunchHole.newBuilder().setInode(3).setLength(25)));
+    mutate(Operation.newBuilder().setMakeNode(node(1, "new", 040755)));
+    mutate(
+        Operation.newBuilder()
+            .setUnlink(Unlink.newBuilder().setParent(1).setName(ByteString.copyFromUtf8("empty"))));
+    snapshot("new");
+    List<String> reported = new ArrayList<>();
+
+    try (ReadView intact = store.view();
+        Cursor saved = intact.scan(Table.SAVED_ROW, new byte[0], null)) {
+      while (saved.next()) {
+        corrupt(rows -> rows.delete(Table.SAVED_ROW, saved.key()));
+        try (ReadView view = store.view()) {
+          assertThat(SnapshotAudit.suspects(view, VolumeView.requireVolume(view, "data")))
+              .map(VolumeSnapshot::getName)
+              .containsExactly("old");
+        }
+        reported.addAll(problems());
+        corrupt(rows -> rows.put(Table.SAVED_ROW, saved.key(), saved.value()));
+      }
+    }
+
+    assertThat(reported)
+        .contains(
+            "file data@old:/dir/file counts 1000 stored bytes, but its slices have 990",
+            "directory data@old:/ cannot be read: inode 4 is gone",
+            "directory data@old:/ has a link count of 4, but 1 subdirectories");
+  }
+
+  @Test
+  void aLostRowOfTheSpaceIndexIsFound() {
+    corrupt(
+        rows -> {
+          try (Cursor cursor = rows.scan(Table.SPACE_INDEX, new byte[0], null)) {
+            assertThat(cursor.next()).isTrue();
+            rows.delete(Table.SPACE_INDEX, cursor.key());
+          }
+        });
+
+    assertThat(problems()).containsExactly("the space index does not match the slices");
   }
 
   @Test
@@ -209,6 +280,12 @@ final class StoredDataTest {
 
       assertThat(ReadView.matchesStateHash(withoutSlices)).isFalse();
     }
+  }
+
+  private void snapshot(String name) {
+    Command.Builder snapshot = Command.newBuilder();
+    snapshot.getVolumeSnapshotBuilder().getCreateBuilder().addVolumes("data").setName(name);
+    apply(snapshot);
   }
 
   private List<String> problems() {
