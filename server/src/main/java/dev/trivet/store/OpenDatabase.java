@@ -59,7 +59,7 @@ final class OpenDatabase implements OpenTables {
   private static final long FLUSH_POLL_NANOS = 200_000;
 
   /** Sorted runs of a table that are merged at once. */
-  private static final int RUNS = 8;
+  static final int RUNS = 8;
 
   /**
    * The tables that grow with the files and objects, besides those that are created on write. Their

@@ -14,15 +14,21 @@ import java.util.stream.Collectors;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
 /**
  * Compacts the {@link SmallFiles} of an open database in the background, on a thread that exits
- * when there is no more work.
+ * when there is no more work. It also has RocksDB free the values of small blobs that were packed
+ * or deleted.
  */
 final class SmallSstCompactor implements AutoCloseable {
+  /** Fewer deleted inline values take at most 16 MiB. */
+  private static final int MIN_DELETIONS = 256;
+
   private final RocksDB database;
   private final ColumnFamilies families;
   private final Consumer<? super RocksDBException> onFailure;
@@ -31,6 +37,12 @@ final class SmallSstCompactor implements AutoCloseable {
   private final Semaphore turn = new Semaphore(1);
 
   private volatile boolean isClosed;
+
+  /**
+   * How many new files start a compaction of the inline values. Only the holder of the turn uses
+   * it.
+   */
+  private int inlineTrigger = OpenDatabase.RUNS;
 
   /**
    * @param onFailure called on the compacting thread when files could not be merged
@@ -72,8 +84,42 @@ final class SmallSstCompactor implements AutoCloseable {
                   join(family, group, options);
                 }
               });
+      maybeFreeInlineValues();
     } finally {
       turn.release();
+    }
+  }
+
+  /**
+   * A few small files of deletions can keep gigabytes of values on disk, and RocksDB would wait for
+   * more files. It is told not to wait while a quarter of the rows are deleted. The Java binding of
+   * {@code suggestCompactRange} is no help, because it passes an empty range.
+   */
+  private void maybeFreeInlineValues() {
+    ColumnFamilyHandle family = families.find(Table.INLINE);
+    if (family == null || isClosed) {
+      return;
+    }
+    long values = 0;
+    long deletions = 0;
+    for (LiveFileMetaData file : database.getLiveFilesMetaData()) {
+      if (new String(file.columnFamilyName(), UTF_8).equals(Table.INLINE.familyName())) {
+        values += file.numEntries() - file.numDeletions();
+        deletions += file.numDeletions();
+      }
+    }
+    int trigger = deletions > Math.max(MIN_DELETIONS, values / 4) ? 1 : OpenDatabase.RUNS;
+    try {
+      if (trigger != inlineTrigger) {
+        database.setOptions(
+            family,
+            MutableColumnFamilyOptions.builder()
+                .setLevel0FileNumCompactionTrigger(trigger)
+                .build());
+        inlineTrigger = trigger;
+      }
+    } catch (RocksDBException e) {
+      onFailure.accept(e);
     }
   }
 

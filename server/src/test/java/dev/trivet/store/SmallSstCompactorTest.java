@@ -2,11 +2,13 @@ package dev.trivet.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +40,26 @@ final class SmallSstCompactorTest {
       for (int entry = 0; entry < CHECKPOINTS; entry++) {
         assertThat(view.get(Table.CURRENT, key(entry))).isEqualTo(value(entry));
       }
+    }
+  }
+
+  @Test
+  void oneFileOfDeletionsIsEnoughToFreeInlineValues() {
+    byte[] value = new byte[10_000];
+    new Random(1).nextBytes(value);
+    try (Store store = Store.open(folder.resolve("store"), StoreOptions.DEFAULT)) {
+      Batch puts = store.begin();
+      IntStream.range(0, 300).forEach(row -> puts.put(Table.INLINE, key(row), value));
+      store.commit(puts, new LogPosition(1, 1));
+      store.reclaim();
+      assertThat(store.size().total()).isGreaterThan(3_000_000);
+      Batch deletions = store.begin();
+      IntStream.range(0, 300).forEach(row -> deletions.delete(Table.INLINE, key(row)));
+      store.commit(deletions, new LogPosition(1, 2));
+
+      store.checkpoint(folder.resolve("checkpoint"));
+
+      await().until(() -> store.size().total() < 1_000_000);
     }
   }
 
