@@ -107,7 +107,8 @@ final class Schedule {
     } else if (!result.isOverBudget()) {
       history.cleanedBytes = job.volume().getChangedBytes();
       history.cleanedMode = job.mode();
-      history.cleanedTotals = job.totals();
+      // New writes could bring back the totals from before a copy, so one more pass follows it.
+      history.cleanedTotals = result.hasCopied() ? null : job.totals();
     }
   }
 

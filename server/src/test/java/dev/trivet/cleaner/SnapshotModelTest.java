@@ -3,6 +3,7 @@ package dev.trivet.cleaner;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.proto.backup.RestoreJob;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
@@ -83,6 +84,37 @@ final class SnapshotModelTest {
             "deleting one snapshot frees bytes",
             "snapshots share bytes",
             "a clone keeps a snapshot's bytes");
+  }
+
+  @Test
+  void aSnapshotThatEndsWithItsRollbackLeavesNoSavedRow() {
+    TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
+    long file = node.create("file");
+    var _ =
+        node.write(
+            file, node.upload(List.of(TestVolume.inline(0, ByteString.copyFromUtf8("old")))));
+    Command.Builder command = Command.newBuilder();
+    command.getVolumeSnapshotBuilder().getCreateBuilder().addVolumes("v").setName("s");
+    node.accept(command);
+    node.unlink("file");
+    command.getCloseSessionBuilder().setSessionId(node.record().getSessionId());
+    node.accept(command);
+    command
+        .getVolumeSnapshotBuilder()
+        .getRollbackBuilder()
+        .setVolume("v")
+        .setName("s")
+        .setDiscard(true);
+    node.accept(command);
+    command.getVolumeSnapshotBuilder().getDeleteBuilder().setVolume("v").setName("s");
+    node.accept(command);
+
+    node.sweep();
+
+    assertThat(node.content(file).toStringUtf8()).isEqualTo("old");
+    List<byte[]> saved =
+        node.read(rows -> SnapshotChecks.values(rows, Table.SAVED_ROW, new byte[0]));
+    assertThat(saved).isEmpty();
   }
 
   /** A snapshot's files, and their attributes when it was taken. */

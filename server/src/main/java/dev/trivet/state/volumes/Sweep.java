@@ -121,8 +121,7 @@ public final class Sweep {
   static void generations(EntryContext context, long volume, long from, long to) {
     context
         .rows()
-        .put(
-            Table.SWEEP, row(volume, GENERATIONS, from), GenerationPruning.start(volume, from, to));
+        .put(Table.SWEEP, row(volume, GENERATIONS, from), GenerationPruning.start(from, to));
   }
 
   /** Queues the unlinked files that a session held open. */

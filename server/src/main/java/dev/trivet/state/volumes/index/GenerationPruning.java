@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
  * Deletes the saved rows that only a deleted snapshot needed. These were saved after it was taken
  * and before the next one was, so no other generations are read.
  *
- * <p>A position is the generation at which to stop, followed by the next key of the index.
+ * <p>A position is the generation at which to stop, followed by the next key of the index. The
+ * first position has the first generation in place of a key.
  */
 public final class GenerationPruning {
   private GenerationPruning() {}
 
   /** The first position for a range of generations, whose end is exclusive. */
-  public static byte[] start(long volume, long from, long to) {
-    return position(to, IndexKeys.generation(volume, from));
+  public static byte[] start(long from, long to) {
+    return ByteBuffer.allocate(2 * Long.BYTES).putLong(to).putLong(from).array();
   }
 
   /** Returns where to continue; null at the end. */
@@ -30,6 +31,12 @@ public final class GenerationPruning {
       EntryContext context, long volume, byte[] position, StepBudget budget) {
     long end = ByteBuffer.wrap(position).getLong();
     byte[] from = Arrays.copyOfRange(position, Long.BYTES, position.length);
+    if (from.length == Long.BYTES) {
+      // This command may have saved rows and then dropped the snapshot, as the end of a rollback
+      // does. The index gets those rows only after the command, so the next one begins the work.
+      budget.spendAll();
+      return position(end, IndexKeys.generation(volume, ByteBuffer.wrap(from).getLong()));
+    }
     // Generations are never reused, so no snapshot lies within the range.
     VolumeSnapshot older = SnapshotTable.newest(context.rows(), volume, end - 1);
     try (Cursor cursor =

@@ -37,6 +37,11 @@ public final class StepBudget {
     rows += count;
   }
 
+  /** Ends the step. */
+  public void spendAll() {
+    rows = maxRows;
+  }
+
   /** Counts one row. */
   public void spend(int valueBytes) {
     rows++;
