@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.cli.ArchiveSummary;
@@ -16,9 +17,7 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,12 +36,12 @@ public final class VolumeExport {
   private final Consumer<String> warnings;
   private final ArchiveSummary.Builder summary = ArchiveSummary.newBuilder();
 
-  /** Files of which some names, but not all, have been written. */
-  private final Map<Long, Linked> linked = new HashMap<>();
+  /** The first paths of files that have several names, by inode. */
+  private final DiskMap linked;
 
-  private record Linked(String path, int namesLeft) {}
-
-  private VolumeExport(FileSession session, OutputStream out, Consumer<String> warnings) {
+  private VolumeExport(
+      FileSession session, DiskMap linked, OutputStream out, Consumer<String> warnings) {
+    this.linked = linked;
     this.session = session;
     this.tar = new TarWriter(out);
     this.warnings = warnings;
@@ -59,8 +58,9 @@ public final class VolumeExport {
       throws IOException {
     boolean hasSnapshots = client.cluster().status().getFeatureLevel() >= SNAPSHOT_LEVEL;
     String name = hasSnapshots && !source.contains("@") ? source + "@now" : source;
-    try (FileSession session = FileSession.open(client, name, "trivet volume export")) {
-      VolumeExport export = new VolumeExport(session, out, warnings);
+    try (FileSession session = FileSession.open(client, name, "trivet volume export");
+        DiskMap linked = new DiskMap()) {
+      VolumeExport export = new VolumeExport(session, linked, out, warnings);
       export.walk();
       return export.summary.build();
     }
@@ -116,12 +116,11 @@ public final class VolumeExport {
     if (attributes.getLinks() < 2 || ArchiveEntry.type(attributes) == Modes.DIRECTORY) {
       return "";
     }
-    Linked known = linked.remove(attributes.getInode());
-    Linked file = known == null ? new Linked(path, attributes.getLinks()) : known;
-    if (file.namesLeft() > 1) {
-      linked.put(attributes.getInode(), new Linked(file.path(), file.namesLeft() - 1));
-    }
-    return known == null ? "" : known.path();
+    ByteString known =
+        linked.update(
+            DiskMap.bytes(attributes.getInode()),
+            first -> first == null ? ArchiveEntry.bytes(path) : first);
+    return known == null ? "" : known.toString(ISO_8859_1);
   }
 
   /** The ranges that hold data, widened to whole blocks. */

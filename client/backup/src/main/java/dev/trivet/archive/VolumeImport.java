@@ -2,12 +2,12 @@ package dev.trivet.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.google.common.hash.BloomFilter;
-import com.google.common.hash.Funnels;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.ArchiveSummary;
@@ -31,12 +31,11 @@ import org.jspecify.annotations.Nullable;
  * Fills an empty volume from a tar archive. A later entry replaces an earlier one of the same path.
  *
  * <p>Paths are resolved here, one name at a time from the volume's root, and never through a
- * symbolic link or "..". Memory is bounded: recent names are cached, a Bloom filter rules out most
- * others, and the rest are looked up in the volume.
+ * symbolic link or "..". Memory is bounded: recent names are cached, a set of hashes in a temporary
+ * file rules out new ones, and the rest are looked up in the volume.
  */
 public final class VolumeImport {
   private static final int CACHED_NAMES = 50_000;
-  private static final int EXPECTED_NAMES = 5_000_000;
   private static final int MAX_PATH_BYTES = 64 << 10;
 
   private final FileSession session;
@@ -45,8 +44,7 @@ public final class VolumeImport {
   private final ImportBatch batch;
   private final Node root;
   private final SequencedMap<String, Node> recent = new LinkedHashMap<>();
-  private final BloomFilter<CharSequence> created =
-      BloomFilter.create(Funnels.stringFunnel(ISO_8859_1), EXPECTED_NAMES, 0.001);
+  private final DiskMap created;
   private final ArchiveSummary.Builder summary = ArchiveSummary.newBuilder();
 
   private static final class Node {
@@ -61,7 +59,9 @@ public final class VolumeImport {
     }
   }
 
-  private VolumeImport(FileSession session, TarReader tar, int strippedComponents) {
+  private VolumeImport(
+      FileSession session, TarReader tar, DiskMap created, int strippedComponents) {
+    this.created = created;
     this.strippedComponents = strippedComponents;
     this.session = session;
     this.tar = tar;
@@ -113,13 +113,14 @@ public final class VolumeImport {
     ArchiveEntry first = tar.next();
     boolean isNew = FileSession.createVolumeIfAbsent(client, volume);
     boolean hasBegun = false;
-    try (FileSession session = FileSession.open(client, volume, "trivet volume import")) {
+    try (FileSession session = FileSession.open(client, volume, "trivet volume import");
+        DiskMap created = new DiskMap()) {
       if (session.list(FileSession.ROOT, ByteString.EMPTY).getEntriesCount() > 0) {
         throw ErrorCode.VOLUME_EXISTS.exception(
             "volume " + volume + " is not empty: import into a new or empty volume");
       }
       hasBegun = true;
-      return new VolumeImport(session, tar, strippedComponents).run(first, warnings);
+      return new VolumeImport(session, tar, created, strippedComponents).run(first, warnings);
     } catch (RuntimeException e) {
       if (hasBegun && !(isNew && purge(client, volume))) {
         warnings.accept("volume " + volume + " may hold a part of the archive");
@@ -265,7 +266,7 @@ public final class VolumeImport {
   private @Nullable Node find(Node parent, String name) {
     String key = parent.inode + "/" + name;
     Node node = recent.get(key);
-    if (node == null && created.mightContain(key)) {
+    if (node == null && created.contains(hash(key))) {
       batch.flush();
       Attributes found = session.lookup(parent.inode, ArchiveEntry.bytes(name));
       node = found == null ? null : new Node(found.getInode(), found);
@@ -278,11 +279,16 @@ public final class VolumeImport {
 
   private void remember(Node parent, String name, Node node) {
     String key = parent.inode + "/" + name;
-    created.put(key);
-    recent.putLast(key, node);
+    if (recent.putLast(key, node) == null) {
+      var _ = created.add(hash(key));
+    }
     if (recent.size() > CACHED_NAMES) {
       recent.pollFirstEntry();
     }
+  }
+
+  private static ByteString hash(String key) {
+    return DiskMap.bytes(Hashing.farmHashFingerprint64().hashString(key, ISO_8859_1).asLong());
   }
 
   private Node create(Node parent, String name, Attributes attributes, List<Xattr> xattrs) {
