@@ -13,9 +13,9 @@ import dev.trivet.state.volumes.slices.DeferredRanges;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /**
  * A volume and its snapshots as a backup has them, in the order in which {@link RestoredVolume}
@@ -32,8 +32,11 @@ public final class SavedVolumes {
   private final VolumeRecord volume;
   private final ChunkWriter out;
 
-  /** Files with {@link DeferredWork}. An unfinished clone has not queued all of its own yet. */
-  private final List<Long> deferred = new ArrayList<>();
+  /**
+   * The range of inodes with {@link DeferredWork}. An unfinished clone has not queued all of its
+   * own yet.
+   */
+  private final LongSummaryStatistics deferred = new LongSummaryStatistics();
 
   private int sweepRows;
 
@@ -81,7 +84,7 @@ public final class SavedVolumes {
         add(Table.INODE, cursor.key(), cursor.value());
         InodeRecord inode = inode(cursor.value());
         if (DeferredRanges.existIn(inode)) {
-          deferred.add(inode.getAttributes().getInode());
+          deferred.accept(inode.getAttributes().getInode());
         }
         if (inode.getAttributes().getLinks() == 0) {
           add(Table.ORPHAN, cursor.key(), VolumeRows.number(RestoredVolume.FORMER_SESSION));
@@ -155,13 +158,31 @@ public final class SavedVolumes {
   }
 
   private void sweepRows() {
-    deferred.forEach(
-        inode -> sweepRow(Sweep.deferredRow(volume.getId(), inode), Sweep.FROM_THE_START));
+    if (deferred.getCount() > 0) {
+      deferredRows();
+    }
     try (Cursor cursor = scan(rows, Table.SWEEP, volume.getId())) {
       while (cursor.next()) {
         byte[] value = Sweep.valueInBackup(cursor.key(), cursor.value());
         if (value != null) {
           sweepRow(cursor.key(), value);
+        }
+      }
+    }
+  }
+
+  /** Reads the inodes again, because a list of them would have no limit. */
+  private void deferredRows() {
+    long id = volume.getId();
+    try (Cursor cursor =
+        live.scan(
+            Table.INODE,
+            VolumeRows.pair(id, deferred.getMin()),
+            VolumeRows.pair(id, deferred.getMax() + 1))) {
+      while (cursor.next()) {
+        InodeRecord inode = inode(cursor.value());
+        if (DeferredRanges.existIn(inode)) {
+          sweepRow(Sweep.deferredRow(id, inode.getAttributes().getInode()), Sweep.FROM_THE_START);
         }
       }
     }
