@@ -21,16 +21,20 @@ public final class Main {
   public static void main(String[] arguments) {
     traceNoBuffers();
     boolean isServe = Cli.isServe(arguments);
+    boolean isMount = Set.of("mount", "volume-plugin", "csi").contains(Cli.commandName(arguments));
     if (isServe) {
       shareBuffers();
       NativeLibrary.loadAhead();
       LogProvider.choose();
-    } else if (Set.of("mount", "volume-plugin", "csi").contains(Cli.commandName(arguments))) {
+    } else if (isMount) {
       CompilerPriority.lower();
       Thread.setDefaultUncaughtExceptionHandler(Main::exitIfOutOfMemory);
     }
     // A node does not even load the classes of the other commands.
     CommandLine commands = isServe ? serveAlone() : commandLineFor(arguments);
+    if (!isServe && !isMount) {
+      MemoryGuard.install(commands, arguments);
+    }
     System.exit(Cli.execute(commands, arguments, Main::all));
   }
 

@@ -1167,6 +1167,15 @@ public enum ErrorCode {
       1,
       Effect.FAILED,
       "check that the file exists and is accessible"),
+  OUT_OF_MEMORY(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "the command ran out of memory",
+      "InternalError",
+      500,
+      Errno.EIO,
+      1,
+      Effect.FAILED,
+      "its work may be partly done; give it a larger heap, as with TRIVET_JVM_OPTIONS=-Xmx1g"),
   PORT_UNUSABLE(
       Status.Code.FAILED_PRECONDITION,
       "cannot listen on a port",
