@@ -125,7 +125,7 @@ final class RestoreDrillIT {
 
   private void backUpWhileTheLeaderDies(TestCluster cluster) throws Exception {
     int before = files(directory.resolve("repo/data")).size();
-    Process backup = cluster.start("backup create --repo-bandwidth 16m " + local);
+    Process backup = cluster.start("backup create --repo-bandwidth 2m " + local);
     await().atMost(PATIENCE).until(() -> files(directory.resolve("repo/data")).size() > before);
     NodeProcess leader = cluster.killLeader();
     assertThat(files(directory.resolve("repo/backups"))).as("killed halfway").isEmpty();
@@ -155,13 +155,13 @@ final class RestoreDrillIT {
 
   private void restoreWithFaults(TestCluster cluster) throws Exception {
     Path extents = cluster.nodes.nodes().getFirst().folder().resolve("extents");
-    Process killed = cluster.start("backup restore --repo-bandwidth 8m " + local);
+    Process killed = cluster.start("backup restore --repo-bandwidth 1m " + local);
     await().atMost(PATIENCE).until(() -> files(extents).size() >= 2);
     killed.destroyForcibly().waitFor();
     assertThat(cluster.client.volumes().list()).isEmpty();
 
     int before = files(extents).size();
-    Process restore = cluster.start("backup restore --repo-bandwidth 16m " + local);
+    Process restore = cluster.start("backup restore --repo-bandwidth 2m " + local);
     await().atMost(PATIENCE).until(() -> files(extents).size() > before);
     NodeProcess leader = cluster.killLeader();
     assertThat(restore.isAlive()).as("killed halfway").isTrue();

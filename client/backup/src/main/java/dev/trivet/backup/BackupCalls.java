@@ -34,7 +34,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -124,14 +124,15 @@ final class BackupCalls {
   }
 
   /** One attempt, which reads the pieces as it sends them. */
-  RestoreJob writeExtent(long job, ExtentSize extent, Function<StoredFile, byte[]> pieces) {
+  RestoreJob writeExtent(long job, ExtentSize extent, IntFunction<byte[]> pieces) {
     try (ByteCall<RestoredBytes, RestoreJob> call =
         new ByteCall<>(channel, BackupsGrpc.getWriteExtentMethod(), STALL_LIMIT)) {
       call.start();
       RestoredBytes.Builder message = RestoredBytes.newBuilder().setJob(job).setSource(extent);
       boolean isOpen = true;
-      for (StoredFile file : StoredFile.piecesOf(extent)) {
-        byte[] piece = isOpen ? pieces.apply(file) : new byte[0];
+      long count = Math.ceilDiv(extent.getSizeBytes(), StoredFile.PIECE_BYTES);
+      for (int number = 0; isOpen && number < count; number++) {
+        byte[] piece = pieces.apply(number);
         for (int at = 0; isOpen && at < piece.length; at += MESSAGE_BYTES) {
           int length = Math.min(MESSAGE_BYTES, piece.length - at);
           isOpen =

@@ -1,6 +1,8 @@
 package dev.trivet.backup;
 
-import com.google.protobuf.ByteString;
+
+import com.google.common.collect.FluentIterable;
+import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;
 import dev.trivet.backup.repository.Sections;
@@ -11,20 +13,18 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.BackupIndex;
+import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.snapshot.SnapshotHead;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,21 +33,32 @@ import org.jspecify.annotations.Nullable;
  * backup is then marked as incomplete.
  */
 public final class BackupTransfer {
-  /** A file to send, and how to get its payload. */
-  private record Upload(StoredFile file, Payload payload) {}
+  /**
+   * Below this feature level a cluster can go back to a version that needs a repository of format
+   * 1.
+   */
+  private static final int FORMAT_2_LEVEL = 7;
 
-  private interface Payload {
-    /** Null if the cluster has lost it. */
-    byte @Nullable [] get();
-  }
+  /** This many chunks or parts of the index wait in memory to be sent together. */
+  private static final int BATCH_FILES = 12;
+
+  private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {}
 
   private final BackupCalls calls;
   private final Repository repository;
-  private final Set<ByteString> lost = ConcurrentHashMap.newKeySet();
+  private final ContentWriter writer;
+  private final BackupIndex.Builder root = BackupIndex.newBuilder();
+  private final IndexDraft draft = new IndexDraft();
+  private final Spool spool = new Spool();
+  private final Map<MetadataFile, byte[]> batch = new HashMap<>();
 
-  private BackupTransfer(BackupCalls calls, Repository repository) {
+  /** Of the spooled chunks and the pieces that the repository lacks. */
+  private long unsentBytes;
+
+  private BackupTransfer(BackupCalls calls, Repository repository, ContentWriter writer) {
     this.calls = calls;
     this.repository = repository;
+    this.writer = writer;
   }
 
   /**
@@ -56,128 +67,196 @@ public final class BackupTransfer {
   public static BackupSummary run(
       TrivetClient client, Storage storage, Repository.Options options) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
-    var _ = client.cluster().status();
+    int featureLevel = client.cluster().status().getFeatureLevel();
     BackupCalls calls = new BackupCalls(client);
     return BackupRun.around(
         calls,
         options.progress(),
         () -> {
           Repository repository = Repository.openOrCreate(storage, options);
-          BackupSummary backup = new BackupTransfer(calls, repository).transfer();
+          BackupSummary backup = transfer(calls, repository, featureLevel);
           new HistoryReport(client, repository).added(backup, options.passphrase() != null);
           return backup;
         });
   }
 
-  private BackupSummary transfer() {
-    try (RepositoryLock lock = repository.lockShared();
-        Spool spool = new Spool()) {
-      BackupIndex rows = BackupCalls.retrying(() -> readRows(spool));
-      Map<String, Long> stored = repository.files();
-      long sentBytes = send(uploadsOf(rows, spool).values(), stored, lock);
-      BackupIndex index = LostData.mark(rows, lost, new ChunkReader(spool::get));
-      byte[] indexBytes = index.toByteArray();
-      MetadataFile indexFile = repository.describe(indexBytes);
-      sentBytes +=
-          send(List.of(new Upload(StoredFile.of(indexFile), () -> indexBytes)), stored, lock);
-
-      BackupSummary backup = summaryOf(index).setIndex(indexFile).setSentBytes(sentBytes).build();
-      repository.commit(backup, lock);
-      LostData.lines(index.getSectionsList()).forEach(repository.progress()::note);
-      return backup;
-    }
-  }
-
-  /** Writes the files that are not stored yet, and returns their size. */
-  private long send(Collection<Upload> uploads, Map<String, Long> stored, RepositoryLock lock) {
-    List<Upload> needed =
-        uploads.stream()
-            .filter(each -> stored.getOrDefault(each.file().name(), -1L) != each.file().sizeBytes())
-            .toList();
-    repository.progress().expect(needed.stream().mapToLong(each -> each.file().sizeBytes()).sum());
-    AtomicLong sentBytes = new AtomicLong();
-    Workers.forEach(
-        needed,
-        upload -> {
-          lock.requireHeld();
-          byte[] payload = upload.payload().get();
-          if (payload != null) {
-            sentBytes.addAndGet(repository.write(upload.file(), payload));
-          }
-          repository.progress().advance(upload.file().sizeBytes());
-        });
-    return sentBytes.get();
-  }
-
-  private BackupIndex readRows(Spool spool) {
-    BackupIndex.Builder index = BackupIndex.newBuilder();
-    Set<ByteString> extentsOfSection = new HashSet<>();
-    calls.readRows(
-        repository.isEncrypted(),
-        part -> {
-          switch (part.getKindCase()) {
-            case HEAD -> index.setHead(part.getHead());
-            case SECTION -> {
-              index.addSectionsBuilder().setSection(part.getSection());
-              extentsOfSection.clear();
-            }
-            case CHUNK -> {
-              byte[] rows = part.getChunk().getRows().toByteArray();
-              MetadataFile chunk = repository.describe(rows);
-              spool.put(chunk, rows);
-              SectionIndex.Builder section = index.getSectionsBuilder(index.getSectionsCount() - 1);
-              section.addChunks(chunk);
-              part.getChunk().getExtentsList().stream()
-                  .filter(extent -> extentsOfSection.add(extent.getId()))
-                  .forEach(section::addExtents);
-            }
-            case END -> index.setEnd(part.getEnd());
-            case KIND_NOT_SET ->
-                throw ErrorCode.UNIMPLEMENTED.exception(
-                    "the cluster is newer than this command: back it up with its own version");
-          }
-        });
-    if (!index.hasEnd()) {
-      throw ErrorCode.INTERNAL.exception("a node's stream of rows ended early");
-    }
-    return index.build();
-  }
-
-  /** By the name of the file. */
-  private Map<String, Upload> uploadsOf(BackupIndex index, Spool spool) {
-    Map<String, Upload> uploads = new LinkedHashMap<>();
-    for (SectionIndex section : index.getSectionsList()) {
-      for (MetadataFile chunk : section.getChunksList()) {
-        add(uploads, StoredFile.of(chunk), () -> spool.get(chunk));
+  private static BackupSummary transfer(
+      BackupCalls calls, Repository repository, int featureLevel) {
+    try (RepositoryLock lock = repository.lockShared()) {
+      if (featureLevel >= FORMAT_2_LEVEL) {
+        repository.upgrade();
       }
-      for (ExtentSize extent : section.getExtentsList()) {
-        long at = 0;
-        for (StoredFile piece : StoredFile.piecesOf(extent)) {
-          long offset = at;
-          add(uploads, piece, () -> readPiece(section.getSection(), extent, offset, piece));
-          at += piece.sizeBytes();
+      try (ContentWriter writer = repository.writer(lock)) {
+        BackupTransfer transfer =
+            BackupCalls.retrying(() -> new BackupTransfer(calls, repository, writer).readRows());
+        try {
+          transfer.sendContent();
+          return transfer.commit(lock);
+        } finally {
+          transfer.release();
         }
       }
     }
-    return uploads;
   }
 
-  private byte @Nullable [] readPiece(
-      Section section, ExtentSize extent, long offset, StoredFile piece) {
+  private void release() {
+    draft.close();
+    spool.close();
+  }
+
+  /** After a failure this object is released, because another attempt reads another instant. */
+  private BackupTransfer readRows() {
     try {
-      return calls.readExtent(extent.getId(), offset, (int) piece.sizeBytes());
-    } catch (TrivetException e) {
-      if (e.code() == ErrorCode.DATA_LOST) {
-        lost.add(extent.getId());
-        return null;
+      calls.readRows(repository.isEncrypted(), this::accept);
+      if (!root.hasEnd()) {
+        throw ErrorCode.INTERNAL.exception("a node's stream of rows ended early");
       }
-      throw e.code()
-          .exception("cannot read " + Sections.describe(section) + ": " + e.getMessage(), e);
+      draft.endPart();
+      return this;
+    } catch (RuntimeException e) {
+      release();
+      throw e;
     }
   }
 
-  private static void add(Map<String, Upload> uploads, StoredFile file, Payload payload) {
-    uploads.putIfAbsent(file.name(), new Upload(file, payload));
+  private void accept(BackupPart part) {
+    switch (part.getKindCase()) {
+      case HEAD -> root.setHead(part.getHead());
+      case SECTION -> draft.begin(part.getSection());
+      case CHUNK -> addChunk(part.getChunk());
+      case END -> root.setEnd(part.getEnd());
+      case KIND_NOT_SET ->
+          throw ErrorCode.UNIMPLEMENTED.exception(
+              "the cluster is newer than this command: back it up with its own version");
+    }
+  }
+
+  private void addChunk(ExportedChunk exported) {
+    byte[] rows = exported.getRows().toByteArray();
+    MetadataFile chunk = repository.describe(rows);
+    if (draft.add(chunk) && !writer.has(chunk)) {
+      if (spool.offer(chunk, rows)) {
+        unsentBytes += rows.length;
+      } else {
+        queue(chunk, rows);
+      }
+    }
+    for (ExtentSize extent : exported.getExtentsList()) {
+      if (draft.add(extent)) {
+        List<Piece> missing = missingPieces(new IndexDraft.UsedExtent(extent, draft.sections().getLast()));
+if (!missing.isEmpty()) {
+draft.markUnsent(extent);
+unsentBytes += missing.stream().mapToLong(Piece::sizeBytes).sum();
+}
+}
+    }
+    if (!writer.splitsIndex() && draft.listBytes() > Storage.MAX_FILE_BYTES) {
+      throw ErrorCode.REPOSITORY_UNUSABLE.exception(
+          "the cluster has too many extents for a repository of format 1: run 'trivet cluster"
+              + " finalize-upgrade', or back up to a new repository");
+    }
+  }
+
+  private List<Piece> missingPieces(IndexDraft.UsedExtent used) {
+    List<Piece> missing = new ArrayList<>();
+    int number = 0;
+    for (long left = used.extent().getSizeBytes(); left > 0; left -= StoredFile.PIECE_BYTES) {
+      if (!writer.has(used.extent(), number)) {
+        missing.add(new Piece(used, number, (int) Math.min(left, StoredFile.PIECE_BYTES)));
+      }
+      number++;
+    }
+    return missing;
+  }
+
+  private void queue(MetadataFile file, byte[] payload) {
+    batch.put(file, payload);
+    if (batch.size() == BATCH_FILES) {
+      sendBatch();
+    }
+  }
+
+  private void sendBatch() {
+    Workers.forEach(
+        batch.entrySet(),
+        file -> {
+          repository.progress().expect(file.getValue().length);
+          writer.write(file.getKey(), file.getValue());
+          repository.progress().advance(file.getValue().length);
+        });
+    batch.clear();
+  }
+
+  private void sendContent() {
+    repository.progress().expect(unsentBytes);
+    sendBatch();
+    Workers.drain(
+        spool.payloads(),
+        chunk -> {
+          byte[] rows = chunk.toByteArray();
+          writer.write(repository.describe(rows), rows);
+          repository.progress().advance(rows.length);
+        });
+    Workers.drain(
+        FluentIterable.from(draft.unsentExtents()).transformAndConcat(this::missingPieces),
+        piece -> {
+          byte[] payload = read(piece);
+          if (payload != null) {
+            writer.write(piece.of().extent(), piece.number(), payload);
+          }
+          repository.progress().advance(piece.sizeBytes());
+        });
+  }
+
+  /** Null if the cluster has lost it. */
+  private byte @Nullable [] read(Piece piece) {
+    ExtentSize extent = piece.of().extent();
+    try {
+      return calls.readExtent(
+          extent.getId(), (long) piece.number() * StoredFile.PIECE_BYTES, piece.sizeBytes());
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.DATA_LOST) {
+        draft.markLost(extent);
+        return null;
+      }
+      throw e.code()
+          .exception(
+              "cannot read " + Sections.describe(piece.of().section()) + ": " + e.getMessage(), e);
+    }
+  }
+
+  private BackupSummary commit(RepositoryLock lock) {
+    draft.sections().forEach(section -> root.addSectionsBuilder().setSection(section));
+    if (draft.lostExtents() > 0) {
+      try (ChunkReader chunks = new ChunkReader(writer::read)) {
+        LostData.name(root, draft, chunks);
+      }
+    }
+    if (writer.splitsIndex()) {
+      sendParts();
+    }
+    BackupIndex index = root.build();
+    byte[] indexBytes = writer.splitsIndex() ? index.toByteArray() : draft.inlineInto(index);
+    MetadataFile indexFile = repository.describe(indexBytes);
+    long sentBytes = writer.finish() + repository.write(StoredFile.of(indexFile), indexBytes);
+    BackupSummary backup = summaryOf(index).setIndex(indexFile).setSentBytes(sentBytes).build();
+    repository.commit(backup, lock);
+    LostData.lines(index.getSectionsList()).forEach(repository.progress()::note);
+    return backup;
+  }
+
+  private void sendParts() {
+    for (int section = 0; section < root.getSectionsCount(); section++) {
+      for (SectionIndex part : draft.partsOf(section)) {
+        byte[] payload = part.toByteArray();
+        MetadataFile file = repository.describe(payload);
+        root.getSectionsBuilder(section).addParts(file);
+        if (!writer.has(file)) {
+          queue(file, payload);
+        }
+      }
+    }
+    sendBatch();
   }
 
   private BackupSummary.Builder summaryOf(BackupIndex index) {
@@ -192,13 +271,8 @@ public final class BackupTransfer {
         .setUsers(keys.getUsers())
         .setVolumes(count(index, Section.Kind.VOLUME))
         .setBuckets(count(index, Section.Kind.BUCKET))
-        .setSizeBytes(
-            sections.stream()
-                .flatMap(section -> StoredFile.allOf(section).stream())
-                .distinct()
-                .mapToLong(StoredFile::sizeBytes)
-                .sum())
-        .setLostExtents(lost.size())
+        .setSizeBytes(draft.contentBytes())
+        .setLostExtents(draft.lostExtents())
         .setLostTotal(sections.stream().mapToLong(SectionIndex::getLostTotal).sum());
   }
 

@@ -6,10 +6,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.snapshot.SnapshotRow;
-import java.util.HashMap;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -21,7 +22,10 @@ import java.util.function.Function;
  * Reads the rows of chunks. The keys of a volume's files begin with a number, such as an inode's,
  * and their rows can be looked up by it. Only a few chunks are in memory. Not thread-safe.
  */
-final class ChunkReader {
+final class ChunkReader implements AutoCloseable {
+  /** The tables that have spans. The volume's own row has no key, and counts as number 0. */
+  static final List<String> TABLES = List.of("inode", "dentry", "slice", "xattr", "volume");
+
   private static final int CACHED_CHUNKS = 32;
 
   /**
@@ -32,7 +36,11 @@ final class ChunkReader {
   private record Rows(MetadataFile chunk, String table) {}
 
   private final Function<MetadataFile, byte[]> source;
-  private final Map<MetadataFile, Map<String, LongSummaryStatistics>> numbers = new HashMap<>();
+
+  /** By a chunk's hash: its least and greatest number in each of the tables. */
+  private final DiskMap numbers = new DiskMap();
+
+  private Spool spool = new Spool();
   private final SequencedMap<Rows, Map<Long, List<SnapshotRow>>> recent = new LinkedHashMap<>();
 
   ChunkReader(Function<MetadataFile, byte[]> source) {
@@ -40,28 +48,48 @@ final class ChunkReader {
   }
 
   RowChunk read(MetadataFile chunk) {
-    return parse(source.apply(chunk));
+    return parse(spool.get(chunk, this::fetch));
+  }
+
+  private byte[] fetch(MetadataFile chunk) {
+    byte[] payload = source.apply(chunk);
+    if (!spool.offer(chunk, payload)) {
+      spool.close();
+      spool = new Spool();
+    }
+    return payload;
+  }
+
+  @Override
+  public void close() {
+    numbers.close();
+    spool.close();
   }
 
   /** Reads each chunk once, however many backups share it. */
   Span span(MetadataFile chunk, String table) {
-    LongSummaryStatistics range =
-        numbers
-            .computeIfAbsent(chunk, this::numbersIn)
-            .getOrDefault(table, new LongSummaryStatistics());
-    return new Span(chunk, range.getMin(), range.getMax());
+    ByteString ranges = numbers.get(chunk.getHash());
+    if (ranges == null) {
+      ranges = numbersIn(read(chunk));
+      numbers.put(chunk.getHash(), ranges);
+    }
+    ByteBuffer range =
+        ranges.substring(TABLES.indexOf(table) * 2 * Long.BYTES).asReadOnlyByteBuffer();
+    return new Span(chunk, range.getLong(), range.getLong());
   }
 
-  private Map<String, LongSummaryStatistics> numbersIn(MetadataFile chunk) {
-    Map<String, LongSummaryStatistics> byTable = new HashMap<>();
-    for (var table : read(chunk).getTablesList()) {
+  private static ByteString numbersIn(RowChunk chunk) {
+    ByteBuffer ranges = ByteBuffer.allocate(TABLES.size() * 2 * Long.BYTES);
+    for (String table : TABLES) {
       LongSummaryStatistics range =
-          byTable.computeIfAbsent(table.getTable(), _ -> new LongSummaryStatistics());
-      table.getRowsList().stream()
-          .filter(row -> row.getKey().size() >= Long.BYTES)
-          .forEach(row -> range.accept(number(row.getKey())));
+          chunk.getTablesList().stream()
+              .filter(each -> each.getTable().equals(table))
+              .flatMap(each -> each.getRowsList().stream())
+              .mapToLong(row -> row.getKey().size() < Long.BYTES ? 0 : number(row.getKey()))
+              .summaryStatistics();
+      ranges.putLong(range.getMin()).putLong(range.getMax());
     }
-    return byTable;
+    return ByteString.copyFrom(ranges.array());
   }
 
   /** The chunk's rows of a table whose keys begin with a number. */

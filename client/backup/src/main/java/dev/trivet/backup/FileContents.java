@@ -4,15 +4,14 @@ import static dev.trivet.backup.repository.StoredFile.PIECE_BYTES;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.repository.Repository;
-import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Xattr;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,15 +32,17 @@ final class FileContents {
     void accept(long offset, ByteString bytes);
   }
 
+  private record Piece(ExtentSize extent, int number) {}
+
   private final Repository repository;
   private final SavedVolume volume;
-  private final Map<ByteString, ExtentSize> extents = new HashMap<>();
-  private final SequencedMap<StoredFile, byte[]> recent = new LinkedHashMap<>();
+  private final ContentReader reader;
+  private final SequencedMap<Piece, byte[]> recent = new LinkedHashMap<>();
 
-  FileContents(Repository repository, SavedVolume volume) {
+  FileContents(Repository repository, ContentReader reader, SavedVolume volume) {
     this.repository = repository;
     this.volume = volume;
-    volume.section().getExtentsList().forEach(extent -> extents.put(extent.getId(), extent));
+    this.reader = reader;
   }
 
   List<Xattr> xattrs(SavedFile file) {
@@ -74,15 +75,14 @@ final class FileContents {
   }
 
   private void read(Slice slice, Sink sink) {
-    ExtentSize extent = extents.get(slice.getExtent().getExtentId());
+    ExtentSize extent = volume.extent(slice.getExtent().getExtentId());
     long start = slice.getExtent().getOffset();
     if (extent == null || start + slice.getLength() > extent.getSizeBytes()) {
       throw ErrorCode.REPOSITORY_DAMAGED.exception(
           "a file of the backup refers to data that its index does not list");
     }
-    List<StoredFile> pieces = StoredFile.piecesOf(extent);
     for (long done = 0; done < slice.getLength(); ) {
-      byte[] piece = piece(pieces.get((int) ((start + done) / PIECE_BYTES)));
+      byte[] piece = piece(new Piece(extent, (int) ((start + done) / PIECE_BYTES)));
       int from = (int) ((start + done) % PIECE_BYTES);
       int length = (int) Math.min(piece.length - from, slice.getLength() - done);
       sink.accept(slice.getOffset() + done, UnsafeByteOperations.unsafeWrap(piece, from, length));
@@ -91,10 +91,10 @@ final class FileContents {
     }
   }
 
-  private byte[] piece(StoredFile file) {
-    byte[] cached = recent.get(file);
-    byte[] piece = cached == null ? repository.read(file) : cached;
-    recent.putLast(file, piece);
+  private byte[] piece(Piece wanted) {
+    byte[] cached = recent.get(wanted);
+    byte[] piece = cached == null ? reader.read(wanted.extent(), wanted.number()) : cached;
+    recent.putLast(wanted, piece);
     if (recent.size() > CACHED_PIECES) {
       recent.pollFirstEntry();
     }

@@ -89,7 +89,7 @@ public final class HistoryReport {
 
   private BackupRecord.Builder recordOf(BackupSummary backup) {
     List<Section> largest =
-        repository.index(backup).getSectionsList().stream()
+        repository.openIndex(backup).headers().stream()
             .map(SectionIndex::getSection)
             .filter(section -> section.getKind() != Section.Kind.CLUSTER)
             .sorted(Comparator.comparingLong(Section::getSizeBytes).reversed())

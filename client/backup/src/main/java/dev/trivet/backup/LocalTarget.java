@@ -7,6 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.files.Attributes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,9 +24,7 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,10 +44,11 @@ final class LocalTarget {
   private final Consumer<String> warnings;
   private final Set<String> warned = new HashSet<>();
 
-  /** The first paths of files that have several names, by their inodes in the backup. */
-  private final Map<Long, Path> linked = new HashMap<>();
+  /** The first paths of files that have several names, as URIs, by their inodes in the backup. */
+  private final DiskMap linked;
 
-  LocalTarget(FileContents contents, Consumer<String> warnings) {
+  LocalTarget(FileContents contents, DiskMap linked, Consumer<String> warnings) {
+    this.linked = linked;
     this.contents = contents;
     this.warnings = warnings;
   }
@@ -203,15 +203,18 @@ final class LocalTarget {
         throw failure(child, e);
       }
       if (file.attributes().getLinks() > 1) {
-        linked.putIfAbsent(file.inode(), child);
+        var _ =
+            linked.update(
+                DiskMap.bytes(file.inode()),
+                first -> first == null ? ByteString.copyFromUtf8(child.toUri().toString()) : first);
       }
       return true;
     }
 
     private void make(Path temporary, SavedFile file) throws IOException {
-      Path earlier = linked.get(file.inode());
+      ByteString earlier = linked.get(DiskMap.bytes(file.inode()));
       if (earlier != null) {
-        Files.createLink(temporary, earlier);
+        Files.createLink(temporary, Path.of(URI.create(earlier.toStringUtf8())));
         return;
       }
       if (file.isRegular()) {

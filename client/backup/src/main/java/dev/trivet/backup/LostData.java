@@ -1,12 +1,14 @@
 package dev.trivet.backup;
 
+import com.google.common.collect.FluentIterable;
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.repository.Sections;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.proto.backup.ExtentSize;
-import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
@@ -15,11 +17,10 @@ import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Names the files and blobs whose data an incomplete backup lacks. */
 public final class LostData {
@@ -29,16 +30,13 @@ public final class LostData {
 
   private LostData() {}
 
-  /** Notes in each section which of its extents are lost, and what uses them. */
-  static BackupIndex mark(BackupIndex index, Set<ByteString> lost, ChunkReader chunks) {
-    BackupIndex.Builder marked = index.toBuilder();
+  /** Notes in each section of the index what uses its lost extents. */
+  static void name(BackupIndex.Builder index, IndexDraft draft, ChunkReader chunks) {
     int named = 0;
-    for (SectionIndex.Builder section : marked.getSectionsBuilderList()) {
-      section.getExtentsList().stream()
-          .map(ExtentSize::getId)
-          .filter(lost::contains)
-          .forEach(section::addLostExtents);
-      if (section.getLostExtentsCount() == 0) {
+    for (int number = 0; number < index.getSectionsCount(); number++) {
+      SectionIndex.Builder section = index.getSectionsBuilder(number);
+      Iterable<SectionIndex> parts = draft.partsOf(number);
+      if (Iterables.all(parts, part -> part.getLostExtentsCount() == 0)) {
         continue;
       }
       int room = MAX_NAMES - named;
@@ -50,30 +48,36 @@ public final class LostData {
             }
           };
       if (section.getSection().getKind() == Section.Kind.VOLUME) {
-        nameFiles(new SavedVolume(section.build(), chunks), sink);
+        try (SavedVolume volume = new SavedVolume(section.getSection(), parts, chunks);
+            DiskMap ofFiles = new DiskMap()) {
+          nameFiles(volume, ofFiles, sink);
+        }
       } else {
-        nameBlobs(section.build(), chunks, sink);
+        nameBlobs(
+            section.getSection(),
+            FluentIterable.from(parts)
+                .transformAndConcat(SectionIndex::getChunksList)
+                .transform(chunks::read),
+            draft::isLost,
+            sink);
       }
       named += section.getLostNamesCount();
     }
-    return marked.build();
   }
 
-  private static void nameFiles(SavedVolume volume, Consumer<String> sink) {
-    Section section = volume.section().getSection();
-    Set<ByteString> unnamed = new HashSet<>(volume.section().getLostExtentsList());
+  private static void nameFiles(SavedVolume volume, DiskMap ofFiles, Consumer<String> sink) {
+    Section section = volume.section();
     volume.walk(
         Map.of(),
         section,
         (_, file) -> {
-          List<ByteString> lost = volume.lostExtents(file);
-          if (!lost.isEmpty()) {
-            lost.forEach(unnamed::remove);
+          if (volume.lacksDataOf(file)) {
+            volume.lostExtents(file).forEach(ofFiles::add);
             sink.accept(nameOf(section, file));
           }
           return file.isDirectory() ? section : null;
         });
-    if (!unnamed.isEmpty()) {
+    if (ofFiles.size() < volume.lostExtentCount()) {
       sink.accept("data of snapshots or deleted files of " + Sections.describe(section));
     }
   }
@@ -83,27 +87,30 @@ public final class LostData {
     return "file " + volume.getName() + ":" + file.path();
   }
 
-  /** The parts of an object precede it. */
-  private static void nameBlobs(SectionIndex bucket, ChunkReader chunks, Consumer<String> sink) {
-    Set<ByteString> lost = Set.copyOf(bucket.getLostExtentsList());
-    Set<Long> lostParts = new HashSet<>();
-    for (MetadataFile chunk : bucket.getChunksList()) {
-      for (SnapshotRows rows : chunks.read(chunk).getTablesList()) {
+  /** The parts of an object directly precede it. */
+  private static void nameBlobs(
+      Section bucket,
+      Iterable<RowChunk> chunks,
+      Predicate<ByteString> isLost,
+      Consumer<String> sink) {
+    long lostPartsId = -1;
+    for (RowChunk chunk : chunks) {
+      for (SnapshotRows rows : chunk.getTablesList()) {
         String table = rows.getTable();
         for (SnapshotRow row : rows.getRowsList()) {
           if (table.equals("part")) {
             if (ChunkReader.value(row, Part.parser()).getPiecesList().stream()
-                .anyMatch(piece -> lost.contains(piece.getExtent().getId()))) {
-              lostParts.add(ChunkReader.number(row.getKey()));
+                .anyMatch(piece -> isLost.test(piece.getExtent().getId()))) {
+              lostPartsId = ChunkReader.number(row.getKey());
             }
           } else if (table.equals("object") || table.equals("object-version")) {
             Manifest blob = ChunkReader.value(row, SavedObject.parser()).getManifest();
-            if (lostParts.contains(blob.getPartsId())
-                || blob.getExtentsList().stream().anyMatch(each -> lost.contains(each.getId()))) {
+            if (blob.getPartsId() == lostPartsId
+                || blob.getExtentsList().stream().anyMatch(each -> isLost.test(each.getId()))) {
               sink.accept(
                   "blob %s/%s%s"
                       .formatted(
-                          bucket.getSection().getName(),
+                          bucket.getName(),
                           printable(row.getKey().toStringUtf8()),
                           table.equals("object")
                               ? ""

@@ -3,15 +3,16 @@ package dev.trivet.backup;
 import com.google.protobuf.ByteString;
 import dev.trivet.archive.FileSession;
 import dev.trivet.backup.TargetDirectory.Kind;
+import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
-import dev.trivet.proto.backup.SectionIndex;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,8 +42,10 @@ public final class PathRestore implements AutoCloseable {
   private final String volumeName;
   private final Set<List<String>> paths = new LinkedHashSet<>();
   private final Existing existing;
-  private final Spool spool;
-  private final ChunkReader chunks = new ChunkReader(this::fetch);
+  private final ChunkReader chunks = new ChunkReader(chunk -> reader().read(chunk));
+
+  /** Null until it is needed, so that its listing is later than the choice of a backup. */
+  private @Nullable ContentReader reader;
 
   /**
    * @param paths from the volume's root, with or without a leading slash or "VOLUME:/"
@@ -53,7 +56,6 @@ public final class PathRestore implements AutoCloseable {
     this.volumeName = volume;
     paths.forEach(path -> this.paths.add(namesOf(path, volume)));
     this.existing = existing;
-    this.spool = new Spool();
   }
 
   private static List<String> namesOf(String argument, String volume) {
@@ -70,19 +72,19 @@ public final class PathRestore implements AutoCloseable {
     return names;
   }
 
-  private byte[] fetch(MetadataFile chunk) {
-    if (!spool.has(chunk)) {
-      spool.put(chunk, repository.read(chunk));
+  private ContentReader reader() {
+    if (reader == null) {
+      reader = repository.reader();
     }
-    return spool.get(chunk);
+    return reader;
   }
 
   /**
    * Why a backup cannot supply all paths; null if it can. A directory may still have lost files.
    */
   public @Nullable TrivetException problemWith(BackupSummary backup) {
-    try {
-      var _ = select(backup, volumeOf(backup));
+    try (SavedVolume volume = volumeOf(backup)) {
+      var _ = select(backup, volume);
       return null;
     } catch (TrivetException e) {
       return switch (e.code()) {
@@ -93,10 +95,10 @@ public final class PathRestore implements AutoCloseable {
   }
 
   private SavedVolume volumeOf(BackupSummary backup) {
-    for (SectionIndex each : repository.index(backup).getSectionsList()) {
-      Section section = each.getSection();
+    for (SavedSection each : repository.openIndex(backup).sections()) {
+      Section section = each.section();
       if (section.getKind() == Section.Kind.VOLUME && section.getName().equals(volumeName)) {
-        return new SavedVolume(each, chunks);
+        return new SavedVolume(section, each.parts(reader()::read), chunks);
       }
     }
     throw ErrorCode.VOLUME_NOT_FOUND.exception(
@@ -137,7 +139,7 @@ public final class PathRestore implements AutoCloseable {
               source + " has no /" + LostData.printable(String.join("/", path)));
         }
       }
-      if (!volume.lostExtents(file).isEmpty()) {
+      if (volume.lacksDataOf(file)) {
         throw ErrorCode.DATA_LOST.exception(source + " lacks the data of " + file.path());
       }
     }
@@ -146,20 +148,27 @@ public final class PathRestore implements AutoCloseable {
 
   /** Creates the volume if it does not exist. It must not be mounted. */
   public RestoreReport intoVolume(BackupSummary backup, TrivetClient client, String name) {
-    Copy copy = new Copy(backup);
-    boolean isNew = FileSession.createVolumeIfAbsent(client, name);
-    try (FileSession session = FileSession.open(client, name, "trivet backup restore")) {
-      // Another client may have used a new volume before this session began.
-      boolean isFresh =
-          isNew && session.list(FileSession.ROOT, ByteString.EMPTY).getEntriesCount() == 0;
-      return copy.into(new VolumeTarget(session, copy.contents).root(isFresh));
+    try (SavedVolume volume = volumeOf(backup);
+        DiskMap linked = new DiskMap()) {
+      Copy copy = new Copy(backup, volume);
+      boolean isNew = FileSession.createVolumeIfAbsent(client, name);
+      try (FileSession session = FileSession.open(client, name, "trivet backup restore")) {
+        // Another client may have used a new volume before this session began.
+        boolean isFresh =
+            isNew && session.list(FileSession.ROOT, ByteString.EMPTY).getEntriesCount() == 0;
+        return copy.into(new VolumeTarget(session, copy.contents, linked).root(isFresh));
+      }
     }
   }
 
   /** Creates the directory if it does not exist. Needs no cluster. */
   public RestoreReport intoDirectory(BackupSummary backup, Path directory) {
-    Copy copy = new Copy(backup);
-    return copy.into(new LocalTarget(copy.contents, repository.progress()::note).root(directory));
+    try (SavedVolume volume = volumeOf(backup);
+        DiskMap linked = new DiskMap()) {
+      Copy copy = new Copy(backup, volume);
+      return copy.into(
+          new LocalTarget(copy.contents, linked, repository.progress()::note).root(directory));
+    }
   }
 
   static ByteString temporaryName() {
@@ -169,7 +178,10 @@ public final class PathRestore implements AutoCloseable {
 
   @Override
   public void close() {
-    spool.close();
+    chunks.close();
+    if (reader != null) {
+      reader.close();
+    }
   }
 
   /** The restore from one backup. */
@@ -179,10 +191,10 @@ public final class PathRestore implements AutoCloseable {
     private final Map<Long, Set<ByteString>> only;
     private final RestoreReport.Builder report = RestoreReport.newBuilder();
 
-    Copy(BackupSummary backup) {
-      volume = volumeOf(backup);
+    Copy(BackupSummary backup, SavedVolume volume) {
+      this.volume = volume;
       only = select(backup, volume);
-      contents = new FileContents(repository, volume);
+      contents = new FileContents(repository, reader(), volume);
       report.setBackupId(backup.getId());
     }
 
@@ -226,10 +238,10 @@ public final class PathRestore implements AutoCloseable {
       }
       if (kind == Kind.OTHER && existing == Existing.KEEP) {
         report.setKeptFiles(report.getKeptFiles() + 1);
-      } else if (!volume.lostExtents(file).isEmpty()) {
+      } else if (volume.lacksDataOf(file)) {
         report.setLostTotal(report.getLostTotal() + 1);
         if (report.getLostNamesCount() < LostData.MAX_NAMES) {
-          report.addLostNames(LostData.nameOf(volume.section().getSection(), file));
+          report.addLostNames(LostData.nameOf(volume.section(), file));
         }
       } else if (parent.put(file, kind == Kind.OTHER)) {
         report.setRestoredFiles(report.getRestoredFiles() + 1);

@@ -1,8 +1,12 @@
 package dev.trivet.backup;
 
-import static java.util.Objects.requireNonNull;
-
+import com.google.common.collect.FluentIterable;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.internal.SavedIndex;
+import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.repository.Workers;
@@ -10,8 +14,8 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.AddExtent;
-import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.CancelRestore;
 import dev.trivet.proto.backup.ExtentSize;
@@ -25,13 +29,12 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.snapshot.SnapshotEnd;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
  * Restores a backup, or one volume or bucket of it. All files are read and verified before the
@@ -43,6 +46,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RestoreTransfer {
   private static final int IDS_PER_CALL = 4096;
+  private static final int EXTENTS_PER_BATCH = 8192;
   private static final Duration BEGIN_LIMIT = Duration.ofMinutes(10);
 
   /**
@@ -58,8 +62,8 @@ public final class RestoreTransfer {
   private final Repository repository;
   private final BackupSummary backup;
   private final Target target;
-  private final BackupIndex index;
-  private final List<SectionIndex> sections;
+  private final SavedIndex index;
+  private final List<SavedSection> sections;
 
   /** Throws VOLUME_NOT_FOUND or BUCKET_NOT_FOUND if the backup lacks the target's source. */
   public RestoreTransfer(
@@ -68,9 +72,8 @@ public final class RestoreTransfer {
     this.repository = repository;
     this.backup = backup;
     this.target = target;
-    this.index = repository.index(backup);
-    this.sections =
-        index.getSectionsList().stream().filter(each -> isWanted(each.getSection())).toList();
+    this.index = repository.openIndex(backup);
+    this.sections = index.sections().stream().filter(each -> isWanted(each.section())).toList();
     if (sections.isEmpty()) {
       Section wanted =
           Section.newBuilder().setKind(target.kind()).setName(target.sourceName()).build();
@@ -93,23 +96,25 @@ public final class RestoreTransfer {
 
   public RestoreReport run() {
     RestoreReport.Builder report = RestoreReport.newBuilder().setBackupId(backup.getId());
-    try (Spool spool = new Spool()) {
+    try (Spool spool = new Spool();
+        ContentReader reader = repository.reader()) {
       RestoreJob job = begin();
       try {
-        fetchChunks(spool);
-        report.setSentBytes(sendExtents(job.getId()));
+        fetchChunks(reader, spool);
+        report.setSentBytes(sendExtents(job.getId(), reader));
       } catch (TrivetException e) {
         throw e.code() == ErrorCode.REPOSITORY_DAMAGED ? cancelled(job, e) : e;
       }
-      applyChunks(job, spool);
+      applyChunks(job, reader, spool);
       if (isEverything()) {
         // Before the last step, which may turn authentication on.
         report.setUnusableAccessKeys(calls.countUnusableAccessKeys());
       }
-      SnapshotEnd end = isEverything() ? index.getEnd() : SnapshotEnd.getDefaultInstance();
+      SnapshotEnd end = isEverything() ? index.end() : SnapshotEnd.getDefaultInstance();
       var _ = calls.restore(RestoreStep.newBuilder().setJob(job.getId()).setFinish(end));
     }
-    for (SectionIndex each : sections) {
+    for (SavedSection saved : sections) {
+      SectionIndex each = saved.header();
       Section section = each.getSection();
       report.addSections(
           isEverything() ? section : section.toBuilder().setName(target.name()).build());
@@ -150,7 +155,7 @@ public final class RestoreTransfer {
             .setKind(target.kind())
             .setName(target.name())
             .setSourceName(target.sourceName())
-            .setHead(index.getHead());
+            .setHead(index.head());
     RetryPolicy patience = new RetryPolicy(BEGIN_LIMIT, false);
     while (true) {
       RestoreJob job = calls.restore(RestoreStep.newBuilder().setBegin(plan));
@@ -162,40 +167,68 @@ public final class RestoreTransfer {
     }
   }
 
-  private void fetchChunks(Spool spool) {
-    List<MetadataFile> chunks =
-        sections.stream().flatMap(each -> each.getChunksList().stream()).distinct().toList();
-    repository.progress().expect(chunks.stream().mapToLong(MetadataFile::getSizeBytes).sum());
-    Workers.forEach(
-        chunks,
+  private FluentIterable<SectionIndex> parts(Function<MetadataFile, byte[]> source) {
+    return FluentIterable.from(sections).transformAndConcat(each -> each.parts(source));
+  }
+
+  /**
+   * Verifies all chunks. Those that do not fit into the spool are read again when they are applied.
+   */
+  private void fetchChunks(ContentReader reader, Spool spool) {
+    Function<MetadataFile, byte[]> fetch =
+        file -> {
+          repository.progress().expect(file.getSizeBytes());
+          byte[] payload = reader.read(file);
+          var _ = spool.offer(file, payload);
+          repository.progress().advance(file.getSizeBytes());
+          return payload;
+        };
+    Workers.drain(
+        parts(fetch).transformAndConcat(SectionIndex::getChunksList),
         chunk -> {
-          spool.put(chunk, repository.read(chunk));
-          repository.progress().advance(chunk.getSizeBytes());
+          var _ = fetch.apply(chunk);
         });
   }
 
   /** Returns the bytes that the job lacked. */
-  private long sendExtents(long job) {
-    Map<ByteString, ExtentSize> all = new LinkedHashMap<>();
-    sections.forEach(
-        each -> each.getExtentsList().forEach(extent -> all.put(extent.getId(), extent)));
-    List<ByteString> ids = List.copyOf(all.keySet());
-    List<ExtentSize> missing = new ArrayList<>();
-    for (int at = 0; at < ids.size(); at += IDS_PER_CALL) {
-      calls
-          .findMissing(job, ids.subList(at, Math.min(ids.size(), at + IDS_PER_CALL)))
-          .forEach(id -> missing.add(requireNonNull(all.get(id))));
+  private long sendExtents(long job, ContentReader reader) {
+    try (DiskMap sizes = new DiskMap()) {
+      long bytes = 0;
+      for (SectionIndex part : parts(reader::read)) {
+        Set<ByteString> lost = Set.copyOf(part.getLostExtentsList());
+        List<ExtentSize> missing = findMissing(job, part.getExtentsList());
+        Workers.forEach(
+            missing.stream().filter(extent -> lost.contains(extent.getId())).toList(),
+            extent -> addLost(job, extent));
+        for (ExtentSize extent : missing) {
+          if (!lost.contains(extent.getId())
+              && sizes.update(extent.getId(), _ -> DiskMap.bytes(extent.getSizeBytes())) == null) {
+            bytes += extent.getSizeBytes();
+          }
+        }
+      }
+      repository.progress().expect(bytes);
+      Iterable<ExtentSize> extents =
+          Iterables.transform(
+              sizes,
+              each ->
+                  ExtentSize.newBuilder()
+                      .setId(each.key())
+                      .setSizeBytes(DiskMap.number(each.value()))
+                      .build());
+      for (List<ExtentSize> batch : Iterables.partition(extents, EXTENTS_PER_BATCH)) {
+        reader.readEach(batch, (extent, pieces) -> sendExtent(job, extent, pieces));
+      }
+      return bytes;
     }
-    Set<ByteString> lost = new HashSet<>();
-    sections.forEach(each -> lost.addAll(each.getLostExtentsList()));
-    Workers.forEach(
-        missing.stream().filter(extent -> lost.contains(extent.getId())).toList(),
-        extent -> addLost(job, extent));
-    missing.removeIf(extent -> lost.contains(extent.getId()));
-    long bytes = missing.stream().mapToLong(ExtentSize::getSizeBytes).sum();
-    repository.progress().expect(bytes);
-    Workers.forEach(missing, extent -> sendExtent(job, extent));
-    return bytes;
+  }
+
+  private List<ExtentSize> findMissing(long job, List<ExtentSize> extents) {
+    Set<ByteString> missing = new HashSet<>();
+    for (List<ExtentSize> some : Lists.partition(extents, IDS_PER_CALL)) {
+      missing.addAll(calls.findMissing(job, some.stream().map(ExtentSize::getId).toList()));
+    }
+    return extents.stream().filter(extent -> missing.contains(extent.getId())).toList();
   }
 
   private void addLost(long job, ExtentSize extent) {
@@ -204,7 +237,7 @@ public final class RestoreTransfer {
     var _ = calls.restore(RestoreStep.newBuilder().setJob(job).setAddExtent(lost));
   }
 
-  private void sendExtent(long job, ExtentSize extent) {
+  private void sendExtent(long job, ExtentSize extent, IntFunction<byte[]> pieces) {
     AtomicLong counted = new AtomicLong();
     var _ =
         BackupCalls.retrying(
@@ -214,7 +247,7 @@ public final class RestoreTransfer {
                   job,
                   extent,
                   piece -> {
-                    byte[] payload = repository.read(piece);
+                    byte[] payload = pieces.apply(piece);
                     counted.addAndGet(payload.length);
                     repository.progress().advance(payload.length);
                     return payload;
@@ -222,16 +255,19 @@ public final class RestoreTransfer {
             });
   }
 
-  private void applyChunks(RestoreJob job, Spool spool) {
+  private void applyChunks(RestoreJob job, ContentReader reader, Spool spool) {
+    Function<MetadataFile, byte[]> source = file -> spool.get(file, reader::read);
     long sequence = 0;
-    for (SectionIndex section : sections) {
-      for (MetadataFile chunk : section.getChunksList()) {
+    for (SavedSection section : sections) {
+      for (MetadataFile chunk :
+          FluentIterable.from(section.parts(source))
+              .transformAndConcat(SectionIndex::getChunksList)) {
         if (sequence >= job.getNextSequence()) {
           RestoreChunk.Builder step =
               RestoreChunk.newBuilder()
                   .setSequence(sequence)
-                  .setSection(section.getSection())
-                  .setRows(ChunkReader.parse(spool.get(chunk)));
+                  .setSection(section.section())
+                  .setRows(ChunkReader.parse(source.apply(chunk)));
           var _ = calls.restore(RestoreStep.newBuilder().setJob(job.getId()).setChunk(step));
         }
         sequence++;

@@ -1,8 +1,14 @@
 package dev.trivet.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.posix.InodeRules;
+import dev.trivet.proto.backup.ExtentSize;
+import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Xattr;
@@ -25,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * The files of a volume in a backup, without its snapshots. The rows are those that the server's
  * {@code SavedVolumes} writes. Not thread-safe.
  */
-final class SavedVolume {
+final class SavedVolume implements AutoCloseable {
   /** Receives the names of a walk. {@code S} is what it needs to know about a directory. */
   interface Visitor<S> {
     /** Returns null unless the file is a directory that is to be entered. */
@@ -37,29 +43,63 @@ final class SavedVolume {
 
   private record Level<S>(SavedFile directory, S state, Iterator<SnapshotRow> entries) {}
 
-  private final SectionIndex section;
+  private final Section section;
   private final ChunkReader chunks;
-  private final Set<ByteString> lost;
-  private final Map<String, List<ChunkReader.Span>> spans = new HashMap<>();
+  private final DiskMap extentSizes = new DiskMap();
+  private final DiskMap lost = new DiskMap();
+  private final Map<String, ChunkSpans> spans = new HashMap<>();
+  private boolean isBeingRolledBack;
 
-  SavedVolume(SectionIndex section, ChunkReader chunks) {
+  /** Reads each chunk that the reader has not seen yet. */
+  SavedVolume(Section section, Iterable<SectionIndex> parts, ChunkReader chunks) {
     this.section = section;
     this.chunks = chunks;
-    this.lost = Set.copyOf(section.getLostExtentsList());
+    ChunkReader.TABLES.forEach(table -> spans.put(table, new ChunkSpans()));
+    try {
+      for (SectionIndex part : parts) {
+        part.getChunksList().forEach(this::add);
+        part.getExtentsList()
+            .forEach(
+                extent -> extentSizes.put(extent.getId(), DiskMap.bytes(extent.getSizeBytes())));
+        part.getLostExtentsList().forEach(lost::add);
+      }
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
   }
 
-  SectionIndex section() {
+  private void add(MetadataFile chunk) {
+    spans.forEach((table, ofTable) -> ofTable.add(chunks.span(chunk, table)));
+    ChunkReader.Span own = chunks.span(chunk, "volume");
+    if (own.first() <= own.last()) {
+      isBeingRolledBack =
+          chunks.read(chunk).getTablesList().stream()
+              .filter(table -> table.getTable().equals("volume"))
+              .map(table -> ChunkReader.value(table.getRows(0), VolumeRecord.parser()))
+              .anyMatch(volume -> volume.getSnapshots().getRollbackGeneration() != 0);
+    }
+  }
+
+  Section section() {
     return section;
+  }
+
+  /** Null if the index does not list the extent. */
+  @Nullable ExtentSize extent(ByteString id) {
+    ByteString size = extentSizes.get(id);
+    return size == null
+        ? null
+        : ExtentSize.newBuilder().setId(id).setSizeBytes(DiskMap.number(size)).build();
+  }
+
+  long lostExtentCount() {
+    return lost.size();
   }
 
   /** If so, its files are a mixture of two states until a cluster finishes the rollback. */
   boolean isBeingRolledBack() {
-    return section.getChunksList().reversed().stream()
-        .flatMap(chunk -> chunks.read(chunk).getTablesList().stream())
-        .filter(table -> table.getTable().equals("volume"))
-        .limit(1)
-        .map(table -> ChunkReader.value(table.getRows(0), VolumeRecord.parser()))
-        .anyMatch(volume -> volume.getSnapshots().getRollbackGeneration() != 0);
+    return isBeingRolledBack;
   }
 
   SavedFile root() {
@@ -142,15 +182,15 @@ final class SavedVolume {
         : Stream.empty();
   }
 
-  /** The extents of a file that the backup lacks. */
-  List<ByteString> lostExtents(SavedFile file) {
-    return lost.isEmpty()
-        ? List.of()
-        : slices(file)
-            .map(slice -> slice.getExtent().getExtentId())
-            .filter(lost::contains)
-            .distinct()
-            .toList();
+  /** The extents of a file that the backup lacks, once for each slice. */
+  Stream<ByteString> lostExtents(SavedFile file) {
+    return lost.size() == 0
+        ? Stream.empty()
+        : slices(file).map(slice -> slice.getExtent().getExtentId()).filter(lost::contains);
+  }
+
+  boolean lacksDataOf(SavedFile file) {
+    return lostExtents(file).findAny().isPresent();
   }
 
   private @Nullable InodeRecord inode(long number) {
@@ -161,16 +201,16 @@ final class SavedVolume {
   }
 
   private Stream<SnapshotRow> rows(String table, long number) {
-    return spans.computeIfAbsent(table, this::spansOf).stream()
-        .filter(span -> span.first() <= number && number <= span.last())
-        .flatMap(span -> chunks.rows(span.chunk(), table, number).stream());
+    return requireNonNull(spans.get(table))
+        .find(number)
+        .flatMap(chunk -> chunks.rows(chunk, table, number).stream());
   }
 
-  private List<ChunkReader.Span> spansOf(String table) {
-    return section.getChunksList().stream()
-        .map(chunk -> chunks.span(chunk, table))
-        .filter(span -> span.first() <= span.last())
-        .toList();
+  @Override
+  public void close() {
+    extentSizes.close();
+    lost.close();
+    spans.values().forEach(ChunkSpans::close);
   }
 
   private static ByteString nameOf(SnapshotRow entry) {

@@ -1,87 +1,49 @@
 package dev.trivet.backup;
 
-import static java.util.Objects.requireNonNull;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.FileErrors;
+import com.google.common.collect.Iterables;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.MetadataFile;
-import java.io.EOFException;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.function.Function;
 
-/** Chunks of rows in a private temporary file, which has no name once it is open. Thread-safe. */
+/** A limited amount of chunks of rows in a temporary file. Thread-safe. */
 final class Spool implements AutoCloseable {
-  private final FileChannel file;
-  private final Map<MetadataFile, Long> offsets = new HashMap<>();
-  private long endOffset;
+  /** Lets tests reach the limit. */
+static final String LIMIT_PROPERTY = "trivet.backup.spool-bytes";
 
-  Spool() {
-    String directory = System.getenv().getOrDefault("TMPDIR", "");
-    Path parent = Path.of(directory.isEmpty() ? System.getProperty("java.io.tmpdir") : directory);
-    try {
-      Path path = Files.createTempFile(parent, "trivet-backup", "");
-      file =
-          FileChannel.open(
-              path,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE,
-              StandardOpenOption.DELETE_ON_CLOSE);
-    } catch (IOException e) {
-      throw failure(e);
+private final long limitBytes = Long.getLong(LIMIT_PROPERTY, 256 << 20);
+
+  /** By hash. */
+  private final DiskMap chunks = new DiskMap();
+
+  @GuardedBy("this")
+  private long sizeBytes;
+
+  /** Returns false if the chunk does not fit. */
+  synchronized boolean offer(MetadataFile chunk, byte[] payload) {
+    if (sizeBytes + payload.length > limitBytes) {
+      return false;
     }
+    chunks.put(chunk.getHash(), UnsafeByteOperations.unsafeWrap(payload));
+    sizeBytes += payload.length;
+    return true;
   }
 
-  synchronized void put(MetadataFile chunk, byte[] payload) {
-    if (offsets.putIfAbsent(chunk, endOffset) == null) {
-      try {
-        for (ByteBuffer left = ByteBuffer.wrap(payload); left.hasRemaining(); ) {
-          endOffset += file.write(left, endOffset);
-        }
-      } catch (IOException e) {
-        throw failure(e);
-      }
-    }
+  /** The chunk from here, or else from the source. */
+  byte[] get(MetadataFile chunk, Function<MetadataFile, byte[]> source) {
+    ByteString payload = chunks.get(chunk.getHash());
+    return payload == null ? source.apply(chunk) : payload.toByteArray();
   }
 
-  synchronized boolean has(MetadataFile chunk) {
-    return offsets.containsKey(chunk);
-  }
-
-  synchronized byte[] get(MetadataFile chunk) {
-    long offset = requireNonNull(offsets.get(chunk));
-    ByteBuffer payload = ByteBuffer.allocate(Math.toIntExact(chunk.getSizeBytes()));
-    try {
-      while (payload.hasRemaining()) {
-        if (file.read(payload, offset + payload.position()) < 0) {
-          throw new EOFException();
-        }
-      }
-    } catch (IOException e) {
-      throw failure(e);
-    }
-    return payload.array();
+  Iterable<ByteString> payloads() {
+    return Iterables.transform(chunks, DiskMap.Entry::value);
   }
 
   @Override
   public void close() {
-    try {
-      file.close();
-    } catch (IOException e) {
-      throw failure(e);
-    }
-  }
-
-  private static TrivetException failure(IOException cause) {
-    return ErrorCode.LOCAL_IO.exception(
-        "cannot use a temporary file for the backup's rows (TMPDIR sets its directory): "
-            + FileErrors.describe(cause),
-        cause);
+    chunks.close();
   }
 }

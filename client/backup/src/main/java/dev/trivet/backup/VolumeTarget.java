@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import dev.trivet.archive.FileSession;
 import dev.trivet.archive.ImportBatch;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
@@ -13,8 +14,6 @@ import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.SetXattr;
 import dev.trivet.proto.files.Xattr;
-import java.util.HashMap;
-import java.util.Map;
 
 /** Writes a backup's files into a volume, with all their attributes. */
 final class VolumeTarget {
@@ -23,9 +22,10 @@ final class VolumeTarget {
   private final FileContents contents;
 
   /** The new inodes of files that have several names, by their inodes in the backup. */
-  private final Map<Long, Long> linked = new HashMap<>();
+  private final DiskMap linked;
 
-  VolumeTarget(FileSession session, FileContents contents) {
+  VolumeTarget(FileSession session, FileContents contents, DiskMap linked) {
+    this.linked = linked;
     this.session = session;
     this.batch = new ImportBatch(session);
     this.contents = contents;
@@ -87,8 +87,8 @@ final class VolumeTarget {
     @Override
     public boolean put(SavedFile file, boolean replaces) {
       ByteString name = replaces ? PathRestore.temporaryName() : file.name();
-      Long earlier = linked.get(file.inode());
-      long made = earlier == null ? make(file, name) : earlier;
+      ByteString earlier = linked.get(DiskMap.bytes(file.inode()));
+      long made = earlier == null ? make(file, name) : DiskMap.number(earlier);
       if (earlier != null || file.isRegular()) {
         Link.Builder link = Link.newBuilder().setInode(made).setParent(inode).setName(name);
         batch.add(Operation.newBuilder().setLink(link.setAllowUnnamed(true)));
@@ -99,7 +99,7 @@ final class VolumeTarget {
             Operation.newBuilder().setRename(rename.setNewParent(inode).setNewName(file.name())));
       }
       if (file.attributes().getLinks() > 1) {
-        linked.put(file.inode(), made);
+        linked.put(DiskMap.bytes(file.inode()), DiskMap.bytes(made));
       }
       return true;
     }

@@ -2,8 +2,9 @@
  * Copies a cluster into a repository ({@code BackupTransfer}) and back ({@code RestoreTransfer}).
  * {@code PathRestore} reads a volume's rows itself, to restore single files.
  *
- * <p>Rows pass through a temporary file. In a backup this keeps the node's view of its store short,
- * however slow the repository is; in a restore every row is verified before the first is applied.
+ * <p>Lists of chunks and extents are in temporary files, never on the heap. A limited {@code Spool}
+ * holds rows. In a backup it keeps the node's view of its store short unless many rows are new; in
+ * a restore it saves reading them twice, since every row is verified before the first is applied.
  */
 @NullMarked
 package dev.trivet.backup;

@@ -96,7 +96,10 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
         });
   }
 
-  /** The view stays open while the client reads, so the client must not wait for its repository. */
+  /**
+   * The view stays open while the client reads, so the client buffers the rows that its repository
+   * lacks.
+   */
   @Override
   public void readRows(ReadRowsRequest request, StreamObserver<BackupPart> observer) {
     ReplyStream.begin(

@@ -25,8 +25,13 @@ import org.jspecify.annotations.Nullable;
 final class Envelope {
   static final Envelope PLAIN = new Envelope(null);
 
+  /** Its frames hold the payload as it is. */
+  static final byte FORMAT_1 = 1;
+
+  /** Its frames hold the payload in an {@link Encoding}. Versions up to 0.3 reject them. */
+  static final byte FORMAT_2 = 2;
+
   private static final byte[] MAGIC = "TRVBKUP".getBytes(US_ASCII);
-  private static final byte VERSION = 1;
   private static final int HEADER_BYTES = MAGIC.length + 1;
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BYTES = 16;
@@ -42,7 +47,7 @@ final class Envelope {
     this.key = key;
   }
 
-  /** A file is this much larger than its payload. */
+  /** A frame of format 1 is this much larger than its payload. */
   int overheadBytes() {
     return HEADER_BYTES + CRC_BYTES + (key == null ? 0 : NONCE_BYTES + TAG_BYTES);
   }
@@ -57,9 +62,28 @@ final class Envelope {
     }
   }
 
+  /** The format of a frame that {@link #open} has accepted. */
+  static byte formatOf(byte[] file) {
+    return file[MAGIC.length];
+  }
+
   byte[] seal(String name, byte[] payload) {
+    return frame(FORMAT_1, name, payload);
+  }
+
+  byte[] seal(byte format, String name, byte[] payload) {
+    return frame(format, name, format == FORMAT_1 ? payload : Encoding.plain(payload));
+  }
+
+  /** A frame of format 2 if compression helps, and otherwise one of format 1. */
+  byte[] sealCompressed(String name, byte[] payload) {
+    byte[] compressed = Encoding.compress(payload);
+    return compressed == null ? seal(name, payload) : frame(FORMAT_2, name, compressed);
+  }
+
+  private byte[] frame(byte format, String name, byte[] payload) {
     byte[] file = new byte[payload.length + overheadBytes()];
-    ByteBuffer out = ByteBuffer.wrap(file).put(MAGIC).put(VERSION);
+    ByteBuffer out = ByteBuffer.wrap(file).put(MAGIC).put(format);
     if (key == null) {
       out.put(payload);
     } else {
@@ -95,11 +119,17 @@ final class Envelope {
     if (ByteBuffer.wrap(file).getInt(end) != checksum(name, file)) {
       throw damaged(name, "fails its checksum");
     }
-    if (file[MAGIC.length] != VERSION) {
-      throw ErrorCode.REPOSITORY_UNUSABLE.exception(
-          "the repository's file %s has format %d, and this version reads format %d: upgrade trivet"
-              .formatted(name, file[MAGIC.length] & 0xff, VERSION));
-    }
+    return switch (formatOf(file)) {
+      case FORMAT_1 -> content(name, file, end);
+      case FORMAT_2 -> Encoding.decode(name, content(name, file, end));
+      default ->
+          throw ErrorCode.REPOSITORY_UNUSABLE.exception(
+              "the repository's file %s has format %d, and this version reads formats 1 and 2: upgrade trivet"
+                  .formatted(name, formatOf(file) & 0xff));
+    };
+  }
+
+  private byte[] content(String name, byte[] file, int end) {
     if (key == null) {
       return Arrays.copyOfRange(file, HEADER_BYTES, end);
     }
@@ -134,6 +164,13 @@ final class Envelope {
     crc.update(name.getBytes(UTF_8));
     crc.update(file, 0, file.length - CRC_BYTES);
     return (int) crc.getValue();
+  }
+
+  /** Rethrows any failure but damage. */
+  static void requireDamage(TrivetException failure) {
+    if (failure.code() != ErrorCode.REPOSITORY_DAMAGED) {
+      throw failure;
+    }
   }
 
   static TrivetException damaged(String name, String problem) {

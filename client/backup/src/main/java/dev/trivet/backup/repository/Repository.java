@@ -1,7 +1,12 @@
 package dev.trivet.backup.repository;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.internal.ContentWriter;
+import dev.trivet.backup.internal.SavedIndex;
+import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -10,6 +15,8 @@ import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RepositoryConfig;
+import dev.trivet.proto.backup.SectionIndex;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -52,7 +59,15 @@ public final class Repository {
   private final Envelope envelope;
   private final Options options;
 
-  private Repository(Storage storage, Envelope envelope, Options options) {
+  /** Only ever raised. */
+  private volatile byte format;
+
+  /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
+  @GuardedBy("this")
+  private @Nullable Catalog lastCatalog;
+
+  private Repository(Storage storage, Envelope envelope, Options options, byte format) {
+    this.format = format;
     this.storage = storage;
     this.envelope = envelope;
     this.options = options;
@@ -71,7 +86,10 @@ public final class Repository {
     RepositoryConfig config =
         parse(RepositoryConfig.parser(), CONFIG, Envelope.PLAIN.open(CONFIG, file));
     return new Repository(
-        storage, new Envelope(RepositoryKey.of(config, options.passphrase())), options);
+        storage,
+        new Envelope(RepositoryKey.of(config, options.passphrase())),
+        options,
+        Envelope.formatOf(file));
   }
 
   /** Opens a repository, and creates it first if there is none. */
@@ -85,7 +103,7 @@ public final class Repository {
       // Two first backups must not choose different salts.
       try (var _ = RepositoryLock.exclusive(storage, options.lockWait(), options.progress())) {
         if (config(storage) == null) {
-          storage.put(CONFIG, Envelope.PLAIN.seal(CONFIG, config.toByteArray()));
+          storage.put(CONFIG, Envelope.PLAIN.seal(Envelope.FORMAT_2, CONFIG, config.toByteArray()));
           storage.sync();
         }
       }
@@ -100,7 +118,8 @@ public final class Repository {
       return file;
     }
     Set<String> found = new TreeSet<>();
-    for (String directory : List.of(BACKUPS, StoredFile.METADATA, StoredFile.DATA)) {
+    for (String directory :
+        List.of(BACKUPS, StoredFile.METADATA, StoredFile.DATA, PackFile.DIRECTORY)) {
       storage.list(directory, _ -> found.add(directory));
     }
     // Another command may have created the repository meanwhile.
@@ -111,6 +130,40 @@ public final class Repository {
               .formatted(storage.location(), String.join(" and ", found)));
     }
     return file;
+  }
+
+  /** Raises a repository of format 1 to format 2. Only the file "config" changes. */
+  public void upgrade() {
+    if (hasFormat2()) {
+      return;
+    }
+    byte[] file = storage.get(CONFIG);
+    if (file == null) {
+      throw Envelope.damaged(CONFIG, "is missing");
+    }
+    storage.put(
+        CONFIG, Envelope.PLAIN.seal(Envelope.FORMAT_2, CONFIG, Envelope.PLAIN.open(CONFIG, file)));
+    storage.sync(CONFIG);
+    format = Envelope.FORMAT_2;
+    progress().note("the repository now has format 2, which versions up to 0.3 cannot open");
+  }
+
+  boolean hasFormat2() {
+    return format == Envelope.FORMAT_2;
+  }
+
+  Envelope envelope() {
+    return envelope;
+  }
+
+  /** Lists the repository's content for reading. The caller closes the result. */
+  public ContentReader reader() {
+    return new CatalogReader(this, Catalog.load(this));
+  }
+
+  /** Lists the repository's content for a backup. The caller closes the result. */
+  public ContentWriter writer(RepositoryLock lock) {
+    return new CatalogWriter(this, lock);
   }
 
   /** Sorts by time, to the second. */
@@ -193,12 +246,41 @@ public final class Repository {
     return ErrorCode.BACKUP_NOT_FOUND.exception("no backup '" + id + "' in " + storage.location());
   }
 
-  public BackupIndex index(BackupSummary backup) {
-    return parse(
-        BackupIndex.parser(), StoredFile.of(backup.getIndex()).name(), read(backup.getIndex()));
+  /** Reads the root of a backup's index, which is never compressed and so needs no listing. */
+  public SavedIndex openIndex(BackupSummary backup) {
+    StoredFile file = StoredFile.of(backup.getIndex());
+    byte[] frame = get(file.name());
+    if (frame == null) {
+      throw Envelope.damaged(file.name(), "is missing");
+    }
+    try {
+      return SavedIndex.parse(payloadOf(file, frame));
+    } catch (IOException _) {
+      throw Envelope.damaged(file.name(), "cannot be parsed");
+    }
   }
 
-  /** The payload size of every metadata and data file, by name. */
+  /**
+   * A backup's index with all its lists in memory. {@link #openIndex} suits backups of any size.
+   */
+  public BackupIndex index(BackupSummary backup) {
+    BackupIndex.Builder index =
+        parse(
+            BackupIndex.parser(), StoredFile.of(backup.getIndex()).name(), read(backup.getIndex()))
+            .toBuilder();
+    for (SectionIndex.Builder section : index.getSectionsBuilderList()) {
+      for (MetadataFile part : List.copyOf(section.getPartsList())) {
+        section.mergeFrom(SavedSection.parsePart(read(part)));
+      }
+      section.clearParts();
+    }
+    return index.build();
+  }
+
+  /**
+   * The size without the frame of every metadata and data file outside packs, by name, all in
+   * memory.
+   */
   public Map<String, Long> files() {
     Map<String, Long> sizes = new HashMap<>();
     for (String directory : List.of(StoredFile.METADATA, StoredFile.DATA)) {
@@ -218,27 +300,57 @@ public final class Repository {
   }
 
   public byte[] read(MetadataFile file) {
-    byte[] payload = read(StoredFile.of(file));
-    if (!envelope.hash(payload).equals(file.getHash())) {
-      throw Envelope.damaged(StoredFile.of(file).name(), "does not match its hash");
-    }
-    return payload;
+    return read(StoredFile.of(file));
   }
 
+  /** Reads one file, wherever it is stored. {@link #reader} needs fewer requests for many. */
   public byte[] read(StoredFile file) {
-    options.limit().await(file.sizeBytes());
-    byte[] stored = storage.get(file.name());
-    if (stored == null) {
-      throw Envelope.damaged(file.name(), "is missing");
+    byte[] frame = get(file.name());
+    return frame == null
+        ? new CatalogReader(this, catalogWith(file)).read(file)
+        : payloadOf(file, frame);
+  }
+
+  private synchronized Catalog catalogWith(StoredFile file) {
+    if (lastCatalog == null || !lastCatalog.has(file)) {
+      lastCatalog = Catalog.load(this);
     }
-    byte[] payload = envelope.open(file.name(), stored);
+    return lastCatalog;
+  }
+
+  /** Opens a frame, and checks that it has the expected content. */
+  byte[] payloadOf(StoredFile file, byte[] frame) {
+    byte[] payload = envelope.open(file.name(), frame);
     if (payload.length != file.sizeBytes()) {
       throw Envelope.damaged(file.name(), "has the wrong size");
     }
+    if (file.name().startsWith(StoredFile.METADATA)
+        && !StoredFile.of(describe(payload)).equals(file)) {
+      throw Envelope.damaged(file.name(), "does not match its hash");
+    }
     return payload;
   }
 
-  /** Returns the size of the stored file. */
+  /** As in {@link Storage}, within the bandwidth limit. */
+  byte @Nullable [] get(String name) {
+    return throttled(storage.get(name));
+  }
+
+  byte @Nullable [] get(String name, int offset, int length) {
+    return throttled(storage.get(name, offset, length));
+  }
+
+  private byte @Nullable [] throttled(byte @Nullable [] received) {
+    options.limit().await(received == null ? 0 : received.length);
+    return received;
+  }
+
+  void put(String name, byte[] file) {
+    options.limit().await(file.length);
+    storage.put(name, file);
+  }
+
+  /** Stores a file uncompressed under its own name, and returns its stored size. */
   public long write(StoredFile file, byte[] payload) {
     if (payload.length > Storage.MAX_FILE_BYTES - envelope.overheadBytes()) {
       throw ErrorCode.REPOSITORY_UNUSABLE.exception(
@@ -246,8 +358,7 @@ public final class Repository {
               .formatted(payload.length, Storage.MAX_FILE_BYTES));
     }
     byte[] sealed = envelope.seal(file.name(), payload);
-    options.limit().await(sealed.length);
-    storage.put(file.name(), sealed);
+    put(file.name(), sealed);
     return sealed.length;
   }
 
@@ -256,7 +367,8 @@ public final class Repository {
     String name = BACKUPS + "/" + backup.getId();
     storage.sync();
     lock.requireStored();
-    storage.put(name, envelope.seal(name, backup.toByteArray()));
+    // The format stops an older prune that read "config" before an upgrade and then waited.
+    storage.put(name, envelope.seal(format, name, backup.toByteArray()));
     try {
       lock.requireStored();
     } catch (TrivetException lost) {
@@ -267,7 +379,7 @@ public final class Repository {
     storage.sync();
   }
 
-  private static <T> T parse(Parser<T> parser, String name, byte[] payload) {
+  static <T> T parse(Parser<T> parser, String name, byte[] payload) {
     try {
       return parser.parseFrom(payload);
     } catch (InvalidProtocolBufferException _) {

@@ -1,19 +1,14 @@
 package dev.trivet.backup.repository;
 
+import dev.trivet.backup.internal.SavedIndex;
+import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.backup.VerifyReport;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that the files of backups exist and are intact. A file that several share is read once.
@@ -25,16 +20,15 @@ public final class Verifier {
     QUICK,
     /** Also every file's checksum. */
     FULL,
-    /** Also deletes the damaged files, so that the next backup stores them again. */
+    /**
+     * Also deletes the damaged files, so that the next backup stores them again. A pack's intact
+     * extents are kept. This waits for a prune.
+     */
     DELETE_DAMAGED
   }
 
   private final Repository repository;
   private final Mode mode;
-  private final Set<String> checked = new HashSet<>();
-
-  /** By the name of the file. */
-  private final Map<String, String> problems = new ConcurrentHashMap<>();
 
   public Verifier(Repository repository, Mode mode) {
     this.repository = repository;
@@ -53,71 +47,50 @@ public final class Verifier {
         throw repository.notFound(id);
       }
     }
-    Map<String, Long> stored = repository.files();
-    List<VerifyReport.Backup> results = new ArrayList<>();
-    for (String id : named.isEmpty() ? present : named) {
-      results.add(verify(id, stored));
+    // A prune could take a salvaged pack for a duplicate, and delete it.
+    try (var lock = mode == Mode.DELETE_DAMAGED ? repository.lockShared() : null;
+        ContentCheck check = new ContentCheck(repository, /* readsAll= */ mode != Mode.QUICK)) {
+      List<VerifyReport.Backup> results = new ArrayList<>();
+      for (String id : named.isEmpty() ? present : named) {
+        results.add(verify(id, check));
+      }
+      if (mode != Mode.QUICK) {
+        check.checkPackTables();
+      }
+      if (lock != null) {
+        check.deleteDamaged(lock);
+      }
+      Set<String> remaining = Set.copyOf(repository.backupIds());
+      results.removeIf(result -> !remaining.contains(result.getId()));
+      return VerifyReport.newBuilder()
+          .addAllBackups(results)
+          .setFiles(check.files())
+          .setBadFiles(check.badFiles())
+          .build();
     }
-    Set<String> remaining = Set.copyOf(repository.backupIds());
-    results.removeIf(result -> !remaining.contains(result.getId()));
-    return VerifyReport.newBuilder()
-        .addAllBackups(results)
-        .setFiles(checked.size())
-        .setBadFiles(problems.size())
-        .build();
   }
 
-  private VerifyReport.Backup verify(String id, Map<String, Long> stored) {
+  private VerifyReport.Backup verify(String id, ContentCheck check) {
     VerifyReport.Backup.Builder result = VerifyReport.Backup.newBuilder().setId(id);
-    BackupIndex index;
+    SavedIndex index;
     try {
       BackupSummary backup = repository.summary(id);
       result.setLostTotal(backup.getLostTotal());
-      index = repository.index(backup);
+      index = repository.openIndex(backup);
+      check.expect(backup.getSizeBytes());
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.REPOSITORY_DAMAGED && e.code() != ErrorCode.BACKUP_NOT_FOUND) {
         throw e;
       }
       return result.addProblems(String.valueOf(e.getMessage())).build();
     }
-    List<StoredFile> unchecked =
-        index.getSectionsList().stream()
-            .flatMap(section -> StoredFile.allOf(section).stream())
-            .filter(file -> checked.add(file.name()))
-            .toList();
-    repository.progress().expect(unchecked.stream().mapToLong(StoredFile::sizeBytes).sum());
-    Workers.forEach(unchecked, file -> check(file, stored.get(file.name())));
-    for (SectionIndex section : index.getSectionsList()) {
-      List<String> bad =
-          StoredFile.allOf(section).stream()
-              .map(file -> problems.get(file.name()))
-              .filter(Objects::nonNull)
-              .toList();
-      if (!bad.isEmpty()) {
-        String more = bad.size() == 1 ? "" : " (and " + (bad.size() - 1) + " more)";
-        result.addProblems(Sections.describe(section.getSection()) + ": " + bad.getFirst() + more);
+    for (SavedSection section : index.sections()) {
+      ContentCheck.Problems bad = check.check(section);
+      if (bad.count() > 0) {
+        String more = bad.count() == 1 ? "" : " (and " + (bad.count() - 1) + " more)";
+        result.addProblems(Sections.describe(section.section()) + ": " + bad.first() + more);
       }
     }
     return result.build();
-  }
-
-  private void check(StoredFile file, @Nullable Long storedBytes) {
-    try {
-      if (mode != Mode.QUICK) {
-        var _ = repository.read(file);
-      } else if (storedBytes == null || storedBytes != file.sizeBytes()) {
-        throw Envelope.damaged(
-            file.name(), storedBytes == null ? "is missing" : "has the wrong size");
-      }
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
-        throw e;
-      }
-      problems.put(file.name(), String.valueOf(e.getMessage()));
-      if (mode == Mode.DELETE_DAMAGED && storedBytes != null) {
-        repository.storage().delete(file.name());
-      }
-    }
-    repository.progress().advance(file.sizeBytes());
   }
 }

@@ -3,8 +3,7 @@ package dev.trivet.backup.repository;
 import dev.trivet.errors.ErrorCode;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Iterator;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Transfers several files at once, which hides the latency of S3 and of fsync. */
 public final class Workers {
   /** Each holds up to three copies of a piece in memory. */
-  private static final int THREADS = 6;
+  static final int THREADS = 6;
 
   private Workers() {}
 
@@ -25,23 +24,46 @@ public final class Workers {
    * is thrown once no action is running any more.
    */
   public static <T> void forEach(Collection<T> items, Consumer<T> action) {
-    Queue<T> left = new ConcurrentLinkedQueue<>(items);
+    run(items.iterator(), Math.min(THREADS, items.size()), action);
+  }
+
+  /**
+   * Like {@link #forEach}, for items that are produced on demand. One thread at a time advances the
+   * iterator.
+   */
+  public static <T> void drain(Iterable<T> items, Consumer<T> action) {
+    run(items.iterator(), THREADS, action);
+  }
+
+  private static <T> @Nullable T next(
+      Iterator<T> left, AtomicReference<@Nullable Throwable> failure) {
+    synchronized (left) {
+      try {
+        return failure.get() == null && left.hasNext() ? left.next() : null;
+      } catch (RuntimeException | Error e) {
+        // Recorded under the lock, so that no other thread uses the broken iterator.
+        failure.compareAndSet(null, e);
+        return null;
+      }
+    }
+  }
+
+  private static <T> void run(Iterator<T> left, int threadCount, Consumer<T> action) {
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     Runnable worker =
         () -> {
           try {
-            for (T item = left.poll(); item != null; item = left.poll()) {
+            for (T item = next(left, failure); item != null; item = next(left, failure)) {
               action.accept(item);
             }
           } catch (RuntimeException | Error e) {
             failure.compareAndSet(null, e);
-            left.clear();
           }
         };
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("backup-", 0).daemon().factory())) {
-      for (int i = 0; i < Math.min(THREADS, items.size()); i++) {
+      for (int i = 0; i < threadCount; i++) {
         threads.execute(worker);
       }
     }

@@ -6,7 +6,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -31,7 +30,7 @@ public final class DirectoryStorage implements Storage {
   /** Ends the name of a file that is being written, or whose writer was killed. */
   public static final String TEMPORARY = ".tmp";
 
-  private static final int WRITE_BYTES = 1 << 20;
+  private static final int STEP_BYTES = 1 << 20;
 
   private final Path root;
 
@@ -62,7 +61,7 @@ public final class DirectoryStorage implements Storage {
   private static void write(Path file, byte[] content) throws IOException {
     try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (int at = 0; at < content.length; ) {
-        at += out.write(ByteBuffer.wrap(content, at, Math.min(WRITE_BYTES, content.length - at)));
+        at += out.write(ByteBuffer.wrap(content, at, Math.min(STEP_BYTES, content.length - at)));
       }
       out.force(true);
     }
@@ -70,11 +69,25 @@ public final class DirectoryStorage implements Storage {
 
   @Override
   public byte @Nullable [] get(String name) {
+    return get(name, 0, MAX_FILE_BYTES);
+  }
+
+  @Override
+  public byte @Nullable [] get(String name, int offset, int length) {
     Path file = root.resolve(name);
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] content = new byte[(int) Math.min(Files.size(file), MAX_FILE_BYTES)];
-      int length = in.readNBytes(content, 0, content.length);
-      return length == content.length ? content : Arrays.copyOf(content, length);
+    try (FileChannel in = FileChannel.open(file)) {
+      byte[] content = new byte[Math.clamp(in.size() - offset, 0, length)];
+      for (int at = 0; at < content.length; ) {
+        int count =
+            in.read(
+                ByteBuffer.wrap(content, at, Math.min(STEP_BYTES, content.length - at)),
+                (long) offset + at);
+        if (count < 0) {
+          return Arrays.copyOf(content, at);
+        }
+        at += count;
+      }
+      return content;
     } catch (NoSuchFileException _) {
       return null;
     } catch (IOException e) {
@@ -127,7 +140,7 @@ public final class DirectoryStorage implements Storage {
   public void sync() {
     try {
       sync(root);
-      for (String name : List.of("backups", "meta", "data")) {
+      for (String name : List.of("backups", "meta", "data", "packs", "index")) {
         Path directory = root.resolve(name);
         if (Files.isDirectory(directory)) {
           try (DirectoryStream<Path> shards =
@@ -145,6 +158,19 @@ public final class DirectoryStorage implements Storage {
       }
     } catch (IOException e) {
       throw failure("sync", root, e);
+    }
+  }
+
+  @Override
+  public void sync(String name) {
+    try {
+      for (Path at = root.resolve(name).getParent();
+          at != null && at.startsWith(root);
+          at = at.getParent()) {
+        sync(at);
+      }
+    } catch (IOException e) {
+      throw failure("sync", root.resolve(name), e);
     }
   }
 

@@ -7,10 +7,13 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +22,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.DeleteObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
@@ -27,6 +31,8 @@ import software.amazon.awssdk.utils.Md5Utils;
  * given key: it reads no AWS profile, and never asks for instance metadata.
  */
 public final class S3Storage implements Storage {
+  private static final int RANGE_NOT_SATISFIABLE = 416;
+
   /** The server's address and the credentials. */
   public record Endpoint(URI uri, String region, String accessKeyId, String secretKey) {
     @Override
@@ -70,20 +76,46 @@ public final class S3Storage implements Storage {
     try {
       return client.getObject(
           get -> get.bucket(bucket).key(prefix + name),
-          (response, in) -> {
-            byte[] content = in.readNBytes(MAX_FILE_BYTES);
-            Long length = response.contentLength();
-            // A broken connection is retried, and must not look like a damaged file.
-            if (length != null && content.length < Math.min(length, MAX_FILE_BYTES)) {
-              throw new EOFException("the response ended after " + content.length + " bytes");
-            }
-            return content;
-          });
+          (response, in) -> read(in, response.contentLength(), MAX_FILE_BYTES));
     } catch (NoSuchKeyException _) {
       return null;
     } catch (SdkException | UncheckedIOException e) {
       throw failure("read", name, e);
     }
+  }
+
+  @Override
+  public byte @Nullable [] get(String name, int offset, int length) {
+    String range = "bytes=" + offset + "-" + (offset + length - 1);
+    try {
+      return client.getObject(
+          get -> get.bucket(bucket).key(prefix + name).range(range),
+          (response, in) -> {
+            // A server may ignore the range and send the whole object.
+            int start = response.contentRange() == null ? offset : 0;
+            byte[] content = read(in, response.contentLength(), start + length);
+            return start == 0
+                ? content
+                : Arrays.copyOfRange(content, Math.min(start, content.length), content.length);
+          });
+    } catch (NoSuchKeyException _) {
+      return null;
+    } catch (SdkException | UncheckedIOException e) {
+      if (e instanceof S3Exception rejected && rejected.statusCode() == RANGE_NOT_SATISFIABLE) {
+        return new byte[0];
+      }
+      throw failure("read", name, e);
+    }
+  }
+
+  private static byte[] read(InputStream in, @Nullable Long announcedBytes, int limit)
+      throws IOException {
+    byte[] content = in.readNBytes(limit);
+    // A broken connection is retried, and must not look like a damaged file.
+    if (announcedBytes != null && content.length < Math.min(announcedBytes, limit)) {
+      throw new EOFException("the response ended after " + content.length + " bytes");
+    }
+    return content;
   }
 
   @Override

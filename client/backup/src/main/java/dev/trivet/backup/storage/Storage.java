@@ -1,5 +1,6 @@
 package dev.trivet.backup.storage;
 
+import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,18 @@ public interface Storage extends AutoCloseable {
   /** Null if there is no such file. A file that is too large is truncated. */
   byte @Nullable [] get(String name);
 
+  /**
+   * A range of at least one byte, shorter if the file ends before it. Null if there is no such
+   * file.
+   */
+  default byte @Nullable [] get(String name, int offset, int length) {
+    byte[] all = get(name);
+    return all == null
+        ? null
+        : Arrays.copyOfRange(
+            all, Math.min(offset, all.length), Math.min(offset + length, all.length));
+  }
+
   /** Does nothing if there is no such file. */
   void delete(String name);
 
@@ -42,6 +55,11 @@ public interface Storage extends AutoCloseable {
 
   /** Makes all puts and deletes durable, including those of processes that were killed. */
   void sync();
+
+  /** Makes one put durable. */
+  default void sync(String name) {
+    sync();
+  }
 
   /** For messages. */
   String location();

@@ -116,10 +116,10 @@ final class RepositoryTest {
         () -> Repository.open(storage(), options(KEY, Duration.ZERO)), ErrorCode.REPOSITORY_KEY);
 
     byte[] config = requireNonNull(storage().get("config"));
-    config[7] = 2;
+    config[7] = 3;
     storage().put("config", withChecksum("config", config));
 
-    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 2");
+    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 3");
   }
 
   /** The check values are those of a key of two lines: with LF, and with CRLF. */

@@ -27,6 +27,40 @@ final class S3StorageTest {
         .contains("not signed by a trusted");
   }
 
+  @Test
+  void aRangeIsReadWhetherOrNotTheServerSupportsRanges() throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          String range = String.valueOf(exchange.getRequestHeaders().getFirst("Range"));
+          if (exchange.getRequestURI().getPath().endsWith("whole")) {
+            exchange.sendResponseHeaders(200, 6);
+            exchange.getResponseBody().write("abcdef".getBytes(UTF_8));
+          } else if (range.equals("bytes=2-4")) {
+            exchange.getResponseHeaders().add("Content-Range", "bytes 2-4/6");
+            exchange.sendResponseHeaders(206, 3);
+            exchange.getResponseBody().write("cde".getBytes(UTF_8));
+          } else {
+            exchange.sendResponseHeaders(416, -1);
+          }
+          exchange.close();
+        });
+    server.start();
+    URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+
+    try (Storage storage =
+        new S3Storage(new S3Storage.Endpoint(uri, "us-east-1", "id", "secret"), "ranges", "")) {
+      for (String name : List.of("whole", "ranged")) {
+        assertThat(storage.get(name, 2, 3)).asString(UTF_8).isEqualTo("cde");
+        assertThat(storage.get(name, 9, 3)).isEmpty();
+      }
+    } finally {
+      server.stop(0);
+    }
+  }
+
   /** Amazon S3 rejects a PUT without a checksum if the bucket has a default retention. */
   @Test
   void aPutHasAChecksumAndADeleteMarkerIsNoticed() throws IOException {

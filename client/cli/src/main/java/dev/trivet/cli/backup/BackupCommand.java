@@ -237,7 +237,7 @@ public final class BackupCommand {
   private static BackupListing contents(Repository repository, String id) {
     BackupSummary backup = repository.summary(new BackupFinder(repository).idOf(id));
     BackupListing.Builder listing = BackupListing.newBuilder().addBackups(backup);
-    for (SectionIndex each : repository.index(backup).getSectionsList()) {
+    for (SectionIndex each : repository.openIndex(backup).headers()) {
       if (each.getSection().getKind() != Section.Kind.CLUSTER) {
         listing.addSections(each.getSection()).addAllLostNames(each.getLostNamesList());
       }

@@ -155,7 +155,7 @@ final class BackupFinder {
   }
 
   private boolean holds(BackupSummary backup, Target target) {
-    return repository.index(backup).getSectionsList().stream()
+    return repository.openIndex(backup).headers().stream()
         .map(SectionIndex::getSection)
         .anyMatch(
             each -> each.getKind() == target.kind() && each.getName().equals(target.sourceName()));

@@ -1,0 +1,198 @@
+package dev.trivet.backup;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Iterables;
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.internal.ScratchFile;
+import dev.trivet.proto.backup.BackupIndex;
+import dev.trivet.proto.backup.ExtentSize;
+import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.backup.SectionIndex;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * The index of a backup in progress, in temporary files. A part ends after an entry that is chosen
+ * by its hash, so backups share the parts in which nothing has changed. Only {@link #markLost} is thread-safe.
+ */
+final class IndexDraft implements AutoCloseable {
+  private static final int AVERAGE_PART_ENTRIES = 2048;
+  private static final int MAX_PART_ENTRIES = 4 * AVERAGE_PART_ENTRIES;
+private static final int ID_BYTES = 16;
+private static final int UNSENT_BYTES = ID_BYTES + Long.BYTES + Integer.BYTES;
+
+  /** An extent, and one of the sections that use it. */
+  record UsedExtent(ExtentSize extent, Section section) {}
+
+  private final List<Section> sections = new ArrayList<>();
+
+  /** The number of each section's first part. */
+  private final List<Integer> firstParts = new ArrayList<>();
+
+  /** By number, without the lost extents. */
+  private final DiskMap parts = new DiskMap();
+
+  /** By id: the number of the last section that lists it. */
+  private final DiskMap extents = new DiskMap();
+
+  private final ScratchFile unsent = new ScratchFile();
+private final DiskMap chunks = new DiskMap();
+  private final DiskMap lost = new DiskMap();
+  private final SectionIndex.Builder openPart = SectionIndex.newBuilder();
+  private final AtomicLong contentBytes = new AtomicLong();
+  private long listBytes;
+
+  void begin(Section section) {
+    endPart();
+    sections.add(section);
+    firstParts.add((int) parts.size());
+  }
+
+  /** Returns whether the chunk is new to this backup. */
+  boolean add(MetadataFile chunk) {
+    openPart.addChunks(chunk);
+    maybeEndPart(chunk.getHash());
+    boolean isNew = chunks.add(chunk.getHash());
+    contentBytes.addAndGet(isNew ? chunk.getSizeBytes() : 0);
+    return isNew;
+  }
+
+  /** Returns whether the extent is new to this backup. */
+  boolean add(ExtentSize extent) {
+    ByteString use = DiskMap.bytes(sections.size() - 1L);
+ByteString earlier = extents.update(extent.getId(), _ -> use);
+    if (!use.equals(earlier)) {
+      openPart.addExtents(extent);
+      maybeEndPart(extent.getId());
+    }
+    contentBytes.addAndGet(earlier == null ? extent.getSizeBytes() : 0);
+    return earlier == null;
+  }
+
+  private void maybeEndPart(ByteString id) {
+    if (Hashing.murmur3_32_fixed().hashBytes(id.toByteArray()).asInt() % AVERAGE_PART_ENTRIES == 0
+        || openPart.getChunksCount() + openPart.getExtentsCount() == MAX_PART_ENTRIES) {
+      endPart();
+    }
+  }
+
+  /** Must also be called after the last entry. */
+  void endPart() {
+    ByteString part = openPart.build().toByteString();
+    if (!part.isEmpty()) {
+      parts.put(DiskMap.bytes(parts.size()), part);
+      listBytes += part.size();
+      openPart.clear();
+    }
+  }
+
+  void markLost(ExtentSize extent) {
+    if (lost.add(extent.getId())) {
+      contentBytes.addAndGet(-extent.getSizeBytes());
+    }
+  }
+
+  boolean isLost(ByteString extentId) {
+    return lost.contains(extentId);
+  }
+
+  long lostExtents() {
+    return lost.size();
+  }
+
+  /** Of all chunks, and all extents that are not lost. */
+  long contentBytes() {
+    return contentBytes.get();
+  }
+
+  /** Of the lists of chunks and extents. */
+  long listBytes() {
+    return listBytes;
+  }
+
+  List<Section> sections() {
+    return Collections.unmodifiableList(sections);
+  }
+
+  /** Notes that the repository lacks an extent of the current section, or some of it. */
+void markUnsent(ExtentSize extent) {
+unsent.append(ByteBuffer.allocate(UNSENT_BYTES).put(extent.getId().toByteArray(), 0, ID_BYTES).putLong(extent.getSizeBytes()).putInt(sections.size() - 1).array());
+}
+
+/** In the order of the rows. */
+Iterable<UsedExtent> unsentExtents() {
+return () -> LongStream.range(0, unsent.size() / UNSENT_BYTES).mapToObj(this::unsentExtent).iterator();
+}
+
+private UsedExtent unsentExtent(long number) {
+ByteBuffer in = ByteBuffer.wrap(unsent.read(number * UNSENT_BYTES, UNSENT_BYTES));
+return new UsedExtent(ExtentSize.newBuilder().setId(ByteString.copyFrom(in, ID_BYTES)).setSizeBytes(in.getLong()).build(), sections.get(in.getInt()));
+}
+
+Iterable<SectionIndex> partsOf(int section) {
+    int end = section + 1 < sections.size() ? firstParts.get(section + 1) : (int) parts.size();
+    return () -> IntStream.range(firstParts.get(section), end).mapToObj(this::part).iterator();
+  }
+
+  private SectionIndex part(int number) {
+    SectionIndex part =
+        SavedSection.parsePart(requireNonNull(parts.get(DiskMap.bytes(number))).toByteArray());
+    return part.toBuilder()
+        .addAllLostExtents(
+            part.getExtentsList().stream().map(ExtentSize::getId).filter(lost::contains).toList())
+        .build();
+  }
+
+  /**
+   * Serializes an index of format 1: the root with all lists inline. It concatenates each section
+   * and its parts, which protobuf parses as their merger.
+   */
+  byte[] inlineInto(BackupIndex root) {
+    try (ScratchFile index = new ScratchFile()) {
+      index.append(root.toBuilder().clearSections().build().toByteArray());
+      for (int section = 0; section < sections.size(); section++) {
+        Iterable<SectionIndex> messages =
+            Iterables.concat(List.of(root.getSections(section)), partsOf(section));
+        int length = 0;
+        for (SectionIndex message : messages) {
+          length += message.getSerializedSize();
+        }
+        index.append(sectionPrefix(length));
+        messages.forEach(message -> index.append(message.toByteArray()));
+      }
+      return index.read(0, Math.toIntExact(index.size()));
+    }
+  }
+
+  private static byte[] sectionPrefix(int length) {
+    int field = BackupIndex.SECTIONS_FIELD_NUMBER;
+    byte[] prefix = new byte[CodedOutputStream.computeUInt32Size(field, length)];
+    CodedOutputStream out = CodedOutputStream.newInstance(prefix);
+    try {
+      out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(length);
+    } catch (IOException e) {
+      throw new IllegalStateException("the array has the computed size", e);
+    }
+    return prefix;
+  }
+
+  @Override
+  public void close() {
+    List.of(parts, extents, chunks, lost).forEach(DiskMap::close);
+unsent.close();
+  }
+}

@@ -1,0 +1,194 @@
+package dev.trivet.backup.repository;
+
+import com.google.common.collect.Iterables;
+import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.SectionIndex;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The state of one verification. It checks each file and each part of an index once. Confined to
+ * one thread.
+ */
+final class ContentCheck implements AutoCloseable {
+  private static final int BATCH_FILES = 8192;
+
+  /** How many files are damaged or missing, and the message for the first. */
+  record Problems(long count, String first) {
+    static final Problems NONE = new Problems(0, "");
+
+    Problems plus(Problems more) {
+      return new Problems(count + more.count, count == 0 ? more.first : first);
+    }
+  }
+
+  private final Repository repository;
+  private final boolean readsAll;
+  private final Catalog catalog;
+  private final CatalogReader reader;
+
+  // By StoredFile.keyOf. The values of the second are messages.
+  private final DiskMap checked = new DiskMap();
+  private final DiskMap problems = new DiskMap();
+
+  /** The hashes of the parts that have no problem. */
+  private final DiskMap intactParts = new DiskMap();
+
+  private final DiskMap damagedFileNames = new DiskMap();
+  private final DiskMap damagedPackIds = new DiskMap();
+  private long expectedBytes;
+  private long begunBytes;
+
+  ContentCheck(Repository repository, boolean readsAll) {
+    this.repository = repository;
+    this.readsAll = readsAll;
+    this.catalog = Catalog.load(repository);
+    this.reader =
+        new CatalogReader(
+            repository,
+            catalog,
+            (name, copy) -> {
+              var _ =
+                  copy.isPacked()
+                      ? damagedPackIds.add(copy.pack())
+                      : damagedFileNames.add(ByteString.copyFromUtf8(copy.fileName(name)));
+            });
+  }
+
+  /** Raises the progress bar's total to at least this. */
+  void expect(long totalBytes) {
+    if (totalBytes > expectedBytes) {
+      repository.progress().expect(totalBytes - expectedBytes);
+      expectedBytes = totalBytes;
+    }
+  }
+
+  Problems check(SavedSection section) {
+    Problems found = Problems.NONE;
+    for (SectionIndex part : section.inlineParts()) {
+      found = found.plus(checkListed(part));
+    }
+    for (MetadataFile part : section.header().getPartsList()) {
+      if (!intactParts.contains(part.getHash())) {
+        found = found.plus(checkPart(part));
+      }
+    }
+    return found;
+  }
+
+  private Problems checkPart(MetadataFile file) {
+    var _ = checked.add(file.getHash());
+    SectionIndex part;
+    try {
+      part = SavedSection.parsePart(reader.read(file));
+    } catch (TrivetException e) {
+      addProblem(StoredFile.of(file), e);
+      return new Problems(1, String.valueOf(e.getMessage()));
+    }
+    Problems found = checkListed(part);
+    if (found.count() == 0) {
+      var _ = intactParts.add(file.getHash());
+    }
+    return found;
+  }
+
+  private Problems checkListed(SectionIndex part) {
+    Problems found = Problems.NONE;
+    for (List<StoredFile> files : Iterables.partition(StoredFile.eachOf(part), BATCH_FILES)) {
+      List<StoredFile> unchecked =
+          files.stream().filter(file -> checked.add(StoredFile.keyOf(file.name()))).toList();
+      begunBytes += unchecked.stream().mapToLong(StoredFile::sizeBytes).sum();
+      expect(begunBytes);
+      if (readsAll) {
+        reader.readEach(
+            unchecked,
+            StoredFile::name,
+            (file, source) ->
+                checkFile(
+                    file,
+                    each -> {
+                      var _ = source.apply(each);
+                    }));
+      } else {
+        unchecked.forEach(file -> checkFile(file, reader::requireListed));
+      }
+      for (StoredFile file : files) {
+        ByteString problem = problems.get(StoredFile.keyOf(file.name()));
+        if (problem != null) {
+          found = found.plus(new Problems(1, problem.toStringUtf8()));
+        }
+      }
+    }
+    return found;
+  }
+
+  private void checkFile(StoredFile file, Consumer<StoredFile> check) {
+    try {
+      check.accept(file);
+    } catch (TrivetException e) {
+      addProblem(file, e);
+    }
+    repository.progress().advance(file.sizeBytes());
+  }
+
+  private void addProblem(StoredFile file, TrivetException failure) {
+    Envelope.requireDamage(failure);
+    problems.put(
+        StoredFile.keyOf(file.name()),
+        ByteString.copyFromUtf8(String.valueOf(failure.getMessage())));
+  }
+
+  /**
+   * A damaged table is only a warning: if no index file repeats it, its extents count as missing.
+   */
+  void checkPackTables() {
+    Workers.drain(
+        catalog.packs().all(),
+        pack -> {
+          try {
+            var _ = PackFile.readTable(repository, pack.id());
+          } catch (TrivetException e) {
+            Envelope.requireDamage(e);
+            repository.progress().note("warning: " + e.getMessage());
+            var _ = damagedPackIds.add(pack.id());
+          }
+        });
+  }
+
+  /** A pack whose content is unknown is left to a prune, because no backup reuses it. */
+  void deleteDamaged(RepositoryLock lock) {
+    Workers.drain(damagedFileNames, file -> repository.storage().delete(file.key().toStringUtf8()));
+    Workers.drain(
+        damagedPackIds,
+        pack -> {
+          List<PackFile.Member> members = catalog.packs().get(pack.key()).members();
+          if (members != null) {
+            catalog
+                .packs()
+                .replace(
+                    List.of(pack.key()),
+                    PackFile.readIntact(repository, pack.key(), members),
+                    lock);
+          }
+        });
+  }
+
+  long files() {
+    return checked.size();
+  }
+
+  long badFiles() {
+    return problems.size();
+  }
+
+  @Override
+  public void close() {
+    catalog.close();
+    List.of(checked, problems, intactParts, damagedFileNames, damagedPackIds)
+        .forEach(DiskMap::close);
+  }
+}

@@ -1,0 +1,86 @@
+package dev.trivet.backup.repository;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.SectionIndex;
+import java.util.List;
+
+/** The copies that the remaining backups of a prune need. Lookups are thread-safe. */
+final class UsedContent implements AutoCloseable {
+  private final Repository repository;
+  private final Catalog catalog;
+  private final CatalogReader reader;
+
+  /** By {@link StoredFile#keyOf}: the one copy to keep, or nothing to keep all. */
+  private final DiskMap used = new DiskMap();
+
+  private final DiskMap visitedParts = new DiskMap();
+  private volatile boolean isAnyMissing;
+
+  UsedContent(Repository repository, Catalog catalog) {
+    this.repository = repository;
+    this.catalog = catalog;
+    this.reader = new CatalogReader(repository, catalog);
+  }
+
+  /** Throws REPOSITORY_DAMAGED if any part of the backup's index cannot be read. */
+  void add(BackupSummary backup) {
+    var _ = used.add(StoredFile.keyOf(StoredFile.of(backup.getIndex()).name()));
+    for (SavedSection section : repository.openIndex(backup).sections()) {
+      section.inlineParts().forEach(this::addPart);
+      Workers.forEach(
+          section.header().getPartsList(),
+          part -> {
+            if (visitedParts.add(part.getHash())) {
+              addFile(StoredFile.of(part));
+              addPart(SavedSection.parsePart(reader.read(part)));
+            }
+          });
+    }
+  }
+
+  private void addPart(SectionIndex part) {
+    StoredFile.eachOf(part).forEach(this::addFile);
+  }
+
+  /** A duplicate is given up only for a copy that has just been read. */
+  private void addFile(StoredFile file) {
+    ByteString key = StoredFile.keyOf(file.name());
+    if (!used.add(key)) {
+      return;
+    }
+    List<Copy> copies = catalog.copiesOf(file.name());
+    if (copies.isEmpty()) {
+      isAnyMissing = true;
+    } else if (copies.size() > 1) {
+      copies.stream()
+          .filter(copy -> reader.isIntact(file, copy))
+          .findFirst()
+          .ifPresent(copy -> used.put(key, copy.toBytes()));
+    }
+  }
+
+  /** Whether the copy of the named content must stay. */
+  boolean contains(String name, Copy copy) {
+    ByteString kept = used.get(StoredFile.keyOf(name));
+    if (kept == null || kept.isEmpty()) {
+      return kept != null;
+    }
+    // Not by length, because one file may have been listed with two sizes.
+    Copy chosen = Copy.parseAll(kept).getFirst();
+    return chosen.offset() == copy.offset() && chosen.fileName(name).equals(copy.fileName(name));
+  }
+
+  /** Whether some content has no known copy. It may be in a pack whose table is damaged. */
+  boolean isAnyMissing() {
+    return isAnyMissing;
+  }
+
+  @Override
+  public void close() {
+    used.close();
+    visitedParts.close();
+  }
+}

@@ -1,0 +1,347 @@
+package dev.trivet.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.repository.Pruner;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.repository.Retention;
+import dev.trivet.backup.repository.StoredFile;
+import dev.trivet.backup.repository.Verifier;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.backup.BackupIndex;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.PruneReport;
+import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.backup.VerifyReport;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Packs, compression, the split index and format 1, through whole backups and restores. */
+@Tag("system")
+final class RepositoryFormatTest {
+  private static final Retention LAST_ONE = new Retention(1, 0, 0, 0, 0);
+
+  private final GeneratedNode node = new GeneratedNode();
+  private final TrivetClient client =
+      TrivetClient.builder(List.of(node.endpoint())).deadline(TestCluster.PATIENCE).connect();
+  private final MemoryStorage storage = new MemoryStorage();
+  private final NotedProgress progress = new NotedProgress();
+  private Repository.Options options = progress.options(null);
+
+  /** Three packs. */
+  RepositoryFormatTest() throws IOException {
+    node.count = 120;
+    node.extentBytes = 100_000;
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    node.close();
+  }
+
+  @Test
+  void smallExtentsShareFilesAndRequestsAndBackupsShareTheIndex() {
+    node.count = 5000;
+    node.extentBytes = 20;
+    BackupSummary first = backUp();
+    node.count = 5001;
+    BackupSummary second = backUp();
+
+    assertThat(storage.names("packs/")).hasSize(3);
+    assertThat(storage.names("data/")).isEmpty();
+    assertThat(node.reads).hasValue(5001);
+    assertThat(storage.packReads).hasValue(0);
+    assertThat(parts(second))
+        .hasSizeGreaterThan(1)
+        .containsAll(parts(first).subList(0, parts(first).size() - 1));
+    assertThat(restore(second)).isEqualTo(5001);
+    assertThat(storage.packReads).hasValueLessThan(12);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100_000, 5 << 20})
+  void compressedDataIsReusedAndRestoredAndItsTruncationIsNoticed(int extentBytes) {
+    options = progress.options(extentBytes > 100_000 ? null : "the key of this test");
+    node.count = 3;
+    node.extentBytes = extentBytes;
+    node.isCompressible = true;
+    BackupSummary backup = backUp();
+    truncate(storage.names(extentBytes > 100_000 ? "data/" : "packs/").getFirst());
+    node.reads.set(0);
+
+    assertThat(backup.getSentBytes()).isLessThan(backup.getSizeBytes() / 100);
+    assertThat(verify(Verifier.Mode.QUICK).getBadFiles()).isEqualTo(1);
+    var _ = backUp();
+    assertThat(node.reads).hasValue(1);
+    assertThat(restore(backup)).isEqualTo(3);
+  }
+
+  @Test
+  void aPruneThatLosesPowerAtAnyChangeLosesNothingAndTheNextOneFinishes() {
+    BackupSummary last = backUpAllAndThenHalf();
+    Map<String, byte[]> before = Map.copyOf(storage.files);
+    AtomicInteger left = new AtomicInteger(-1);
+    for (int stop = 0; left.get() < 0; stop++) {
+      storage.files.clear();
+      storage.files.putAll(before);
+      left.set(stop);
+      storage.beforeChange =
+          _ -> {
+            if (left.decrementAndGet() < 0) {
+              throw new IllegalStateException("killed");
+            }
+          };
+
+      assertThat(catchThrowable(this::prune) != null).isEqualTo(left.get() < 0);
+      storage.losePower();
+      storage.beforeChange = _ -> {};
+
+      assertIntact();
+      var _ = prune();
+      assertIntact();
+      assertThat(storage.bytes("")).isLessThan(last.getSizeBytes() * 102 / 100);
+    }
+    assertThat(restore(last)).isEqualTo(60);
+  }
+
+  @Test
+  void aReaderFindsWhatAPruneHasMoved() {
+    var _ = backUpAllAndThenHalf();
+    List<String> packs = storage.names("packs/");
+    try (ContentReader reader = repository().reader()) {
+      PruneReport preview = new Pruner(repository()).preview(LAST_ONE, Set.of());
+      PruneReport report = prune();
+
+      assertThat(List.of(preview.getRemovedBytes(), report.getRemovedBytes()))
+          .allMatch(bytes -> bytes / 100_000 == 60);
+      assertThat(storage.names("packs/")).doesNotContainAnyElementsOf(packs);
+      assertThat(reader.read(node.extent(2), 0)).isEqualTo(node.content(2).toByteArray());
+    }
+  }
+
+  @Test
+  void aPruneOnAFullDiskWarnsAndKeepsThePacksThatItCannotRewrite() {
+    BackupSummary last = backUpAllAndThenHalf();
+    failAt("put ");
+
+    assertThat(prune().getRemovedIdsList()).hasSize(1);
+
+    assertThat(progress.notes).anyMatch(note -> note.contains("partly unused packs stay"));
+    assertThat(restore(last)).isEqualTo(60);
+  }
+
+  @Test
+  void deletingDamageKeepsTheRestOfAPackAndTheNextBackupHealsAll() {
+    BackupSummary first = backUp();
+    storage.file(storage.names("packs/").getFirst())[50_000] ^= 1;
+
+    assertThatThrownBy(() -> restore(first))
+        .hasMessageContainingAll("fails its checksum", "packs/", "nothing was restored");
+    assertThat(verify(Verifier.Mode.DELETE_DAMAGED).getBadFiles()).isEqualTo(1);
+    var _ = backUp();
+
+    assertThat(node.reads).hasValue(121);
+    assertIntact();
+  }
+
+  /** Without index files either copy may be the first, and with one it is the damaged one. */
+  @Test
+  void aPruneKeepsTheIntactOneOfTwoCopies() {
+    var _ = backUp();
+    storage.names("index/").forEach(storage::delete);
+    Map<String, byte[]> concurrent = Map.copyOf(storage.files);
+    storage.files.clear();
+    BackupSummary last = backUp();
+    storage.names("packs/").forEach(name -> storage.file(name)[50_000] ^= 1);
+    storage.files.putAll(concurrent);
+
+    var _ = prune();
+
+    assertThat(restore(last)).isEqualTo(120);
+    assertThat(storage.bytes("packs/")).isLessThan(13_000_000);
+  }
+
+  @Test
+  void theNextBackupReusesThePacksOfAnInterruptedOne() {
+    failAt("put index/");
+    assertThatThrownBy(this::backUp).isInstanceOf(TrivetException.class);
+    storage.beforeChange = _ -> {};
+
+    assertThat(restore(backUp())).isEqualTo(120);
+    assertThat(node.reads).hasValue(120);
+  }
+
+  @Test
+  void aPruneReplacesADamagedIndexFileAndKeepsAPackThatItCannotRead() {
+    var _ = backUp();
+    String index = storage.names("index/").getFirst();
+    truncate(index);
+    byte[] pack = storage.file(storage.names("packs/").getFirst());
+    pack[20] ^= 1;
+
+    var _ = prune();
+    pack[20] ^= 1;
+
+    assertThat(storage.names("index/")).hasSize(1).doesNotContain(index);
+    assertIntact();
+  }
+
+  @Test
+  void nothingIsPrunedWhileAPartOfAnIndexIsMissing() {
+    BackupSummary last = backUpAllAndThenHalf();
+    storage.names(StoredFile.of(parts(last).getFirst()).name()).forEach(storage::delete);
+    List<String> before = storage.names("");
+
+    assertThatThrownBy(this::prune).hasMessageContaining("nothing was pruned");
+    assertThat(storage.names("")).isEqualTo(before);
+    assertThat(verify(Verifier.Mode.QUICK).getBackups(1).getProblemsList()).hasSize(1);
+  }
+
+  @Test
+  void theSmallFilesOfManyBackupsAreMerged() {
+    node.extentBytes = 100;
+    for (int count = 1; count <= 16; count++) {
+      node.count = count;
+      var _ = backUp();
+    }
+
+    var _ = prune();
+
+    assertThat(storage.names("packs/")).hasSize(1);
+    assertThat(storage.names("index/")).hasSize(1);
+    assertIntact();
+  }
+
+  @Test
+  void aRepositoryKeepsFormatOneUntilItsClusterCannotGoBack() throws IOException {
+    byte[] header = "TRVBKUP\1".getBytes(UTF_8);
+    CRC32C crc = new CRC32C();
+    crc.update("configTRVBKUP\1".getBytes(UTF_8));
+    storage.put("config", ByteBuffer.allocate(12).put(header).putInt((int) crc.getValue()).array());
+    node.featureLevel = 6;
+    node.isCompressible = true;
+    node.extentBytes = 200;
+    node.count = 4200;
+    BackupSummary old = backUp();
+
+    assertThat(storage.files.values()).allSatisfy(file -> assertThat(file).startsWith(header));
+    assertThat(
+            StoredFile.allOf(
+                BackupIndex.parseFrom(repository().read(old.getIndex())).getSections(0)))
+        .hasSize(4242)
+        .allMatch(file -> storage.file(file.name()).length == file.sizeBytes() + 12);
+
+    node.featureLevel = 7;
+    node.count = 4210;
+    node.exists = number -> number >= 4100;
+    BackupSummary upgraded = backUp();
+
+    assertThat(node.reads).hasValue(4210);
+    assertThat(List.of("config", "backups/" + upgraded.getId()))
+        .allMatch(name -> storage.file(name)[7] == 2);
+    assertThat(new Pruner(repository()).prune(Retention.ALL, Set.of()).getRemovedFiles()).isZero();
+    node.isMissing = number -> number % 10 == 0;
+    assertThat(restore(old)).isEqualTo(420);
+    var _ = prune();
+    assertThat(storage.names("data/")).hasSize(100);
+    assertIntact();
+  }
+
+  @Test
+void chunksThatDoNotFitIntoTheSpoolAreSavedAndRestored() {
+node.count = 3000;
+node.exists = number -> number == 0;
+System.setProperty(Spool.LIMIT_PROPERTY, "100");
+try {
+assertThat(restore(backUp())).isEqualTo(1);
+} finally { System.clearProperty(Spool.LIMIT_PROPERTY); }
+
+assertThat(node.restoredChunks).hasValue(30);
+}
+
+@Test
+void theMethodsOfFormatOneReadABackupOfFormatTwo() {
+    BackupSummary backup = backUp();
+    Repository repository = repository();
+
+    List<StoredFile> files = StoredFile.allOf(repository.index(backup).getSections(0));
+
+    assertThat(files.stream().mapToLong(file -> repository.read(file).length).sum())
+        .isEqualTo(backup.getSizeBytes());
+  }
+
+  private BackupSummary backUpAllAndThenHalf() {
+    var _ = backUp();
+    node.exists = number -> number % 2 == 0;
+    return backUp();
+  }
+
+  private BackupSummary backUp() {
+    return BackupTransfer.run(client, storage, options);
+  }
+
+  private int restore(BackupSummary backup) {
+    var _ =
+        new RestoreTransfer(
+                client,
+                repository(),
+                backup,
+                new RestoreTransfer.Target(Section.Kind.BUCKET, GeneratedNode.BUCKET, "copy"))
+            .run();
+    return node.takeRestored();
+  }
+
+  private PruneReport prune() {
+    return new Pruner(repository()).prune(LAST_ONE, Set.of());
+  }
+
+  private VerifyReport verify(Verifier.Mode mode) {
+    return new Verifier(repository(), mode).verify(List.of());
+  }
+
+  private void assertIntact() {
+    assertThat(verify(Verifier.Mode.FULL).getBackupsList())
+        .isNotEmpty()
+        .allMatch(backup -> backup.getProblemsCount() == 0);
+  }
+
+  private List<MetadataFile> parts(BackupSummary backup) {
+    return repository().openIndex(backup).headers().getFirst().getPartsList();
+  }
+
+  private void truncate(String name) {
+    storage.put(name, Arrays.copyOf(storage.file(name), storage.file(name).length - 1));
+  }
+
+  private void failAt(String prefix) {
+    storage.beforeChange =
+        change -> {
+          if (change.startsWith(prefix)) {
+            throw ErrorCode.REPOSITORY_UNUSABLE.exception("no space left on device");
+          }
+        };
+  }
+
+  private Repository repository() {
+    return Repository.open(storage, options);
+  }
+}
