@@ -35,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Measures the live heap while a command announces transfers, which it does with its lists open. */
+/**
+ * Measures the live heap while a command announces transfers, which it does with its lists open.
+ */
 @Timeout(1800)
 final class BackupMemoryTest {
   private static final int EXTENTS = Integer.getInteger("trivet.extents", 100_000);
@@ -43,7 +45,8 @@ final class BackupMemoryTest {
 
   @TempDir private Path directory;
   private final GeneratedNode node = new GeneratedNode();
-  private final TrivetClient client = TrivetClient.builder(List.of(node.endpoint())).deadline(TestCluster.PATIENCE).connect();
+  private final TrivetClient client =
+      TrivetClient.builder(List.of(node.endpoint())).deadline(TestCluster.PATIENCE).connect();
   private final NotedProgress progress = new NotedProgress();
   private final Repository.Options options = progress.options(null);
 
@@ -65,16 +68,24 @@ final class BackupMemoryTest {
     // Some packs are half unused.
     node.exists = number -> number > EXTENTS / 10 || number % 2 == 0;
     Repository repository = Repository.openOrCreate(new DirectoryStorage(directory), options);
-    try (RepositoryLock lock = repository.lockShared(); ContentWriter writer = repository.writer(lock)) {
-      IntStream.range(0, EXTENTS).filter(IS_SENT.negate()).forEach(number -> writer.write(node.extent(number), 0, node.content(number).toByteArray()));
+    try (RepositoryLock lock = repository.lockShared();
+        ContentWriter writer = repository.writer(lock)) {
+      IntStream.range(0, EXTENTS)
+          .filter(IS_SENT.negate())
+          .forEach(
+              number -> writer.write(node.extent(number), 0, node.content(number).toByteArray()));
       var _ = writer.finish();
     }
 
-    BackupSummary backup = inSmallHeap("backup", () -> BackupTransfer.run(client, repository.storage(), options));
-    PruneReport pruned = inSmallHeap("prune", () -> new Pruner(repository).prune(Retention.ALL, Set.of()));
-    VerifyReport verified = inSmallHeap("verify", () -> new Verifier(repository, Verifier.Mode.FULL).verify(List.of()));
+    BackupSummary backup =
+        inSmallHeap("backup", () -> BackupTransfer.run(client, repository.storage(), options));
+    PruneReport pruned =
+        inSmallHeap("prune", () -> new Pruner(repository).prune(Retention.ALL, Set.of()));
+    VerifyReport verified =
+        inSmallHeap("verify", () -> new Verifier(repository, Verifier.Mode.FULL).verify(List.of()));
     var target = new RestoreTransfer.Target(Section.Kind.BUCKET, GeneratedNode.BUCKET, "copy");
-    var _ = inSmallHeap("restore", () -> new RestoreTransfer(client, repository, backup, target).run());
+    var _ =
+        inSmallHeap("restore", () -> new RestoreTransfer(client, repository, backup, target).run());
 
     assertThat(pruned.getRemovedFiles()).isPositive();
     assertThat(verified.getBackups(0).getProblemsList()).isEmpty();
@@ -82,7 +93,9 @@ final class BackupMemoryTest {
     assertThat(node.takeRestored()).isEqualTo(EXTENTS / 200);
   }
 
-  /** 600,000 objects, and 2 TiB. The repository lists a file for each piece, as format 1 left them. */
+  /**
+   * 600,000 objects, and 2 TiB. The repository lists a file for each piece, as format 1 left them.
+   */
   @ParameterizedTest
   @CsvSource({"600000, 300000", "262144, 8388608"})
   @Tag("long")
@@ -91,10 +104,15 @@ final class BackupMemoryTest {
     node.extentBytes = extentBytes;
     MemoryStorage storage = new MemoryStorage();
     var _ = Repository.openOrCreate(storage, options);
-    storage.listedData = () -> IntStream.range(0, count).mapToObj(node::extent).flatMap(extent -> StoredFile.piecesOf(extent).stream())
-        .map(piece -> new Storage.Entry(piece.name(), piece.sizeBytes() + 12, 0));
+    storage.listedData =
+        () ->
+            IntStream.range(0, count)
+                .mapToObj(node::extent)
+                .flatMap(extent -> StoredFile.piecesOf(extent).stream())
+                .map(piece -> new Storage.Entry(piece.name(), piece.sizeBytes() + 12, 0));
 
-    BackupSummary backup = inSmallHeap("backup of " + count, () -> BackupTransfer.run(client, storage, options));
+    BackupSummary backup =
+        inSmallHeap("backup of " + count, () -> BackupTransfer.run(client, storage, options));
 
     assertThat(backup.getSizeBytes()).isGreaterThan((long) count * extentBytes);
     assertThat(node.reads).hasValue(0);
@@ -106,9 +124,12 @@ final class BackupMemoryTest {
     long before = liveBytes();
     AtomicInteger calls = new AtomicInteger();
     AtomicLong peak = new AtomicLong();
-    progress.onExpect = () -> {
-      if (Integer.toHexString(calls.incrementAndGet()).matches("10*")) { peak.accumulateAndGet(liveBytes(), Math::max); }
-    };
+    progress.onExpect =
+        () -> {
+          if (Integer.toHexString(calls.incrementAndGet()).matches("10*")) {
+            peak.accumulateAndGet(liveBytes(), Math::max);
+          }
+        };
     T result = command.get();
     System.out.printf("%s: %d MiB of live heap%n", name, (peak.get() - before) >> 20);
     assertThat(peak.get()).as(name).isPositive().isLessThan(before + (40 << 20));
@@ -117,6 +138,9 @@ final class BackupMemoryTest {
 
   private static long liveBytes() {
     System.gc();
-    return ManagementFactory.getMemoryPoolMXBeans().stream().filter(pool -> pool.getType() == MemoryType.HEAP).mapToLong(pool -> pool.getCollectionUsage().getUsed()).sum();
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP)
+        .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+        .sum();
   }
 }

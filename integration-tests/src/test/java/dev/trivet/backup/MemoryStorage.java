@@ -23,9 +23,9 @@ final class MemoryStorage implements Storage {
   volatile Consumer<String> beforeChange = _ -> {};
 
   /** Files below "data" that are listed but not stored. */
-volatile Supplier<Stream<Entry>> listedData = Stream::empty;
+  volatile Supplier<Stream<Entry>> listedData = Stream::empty;
 
-private final Set<String> unsynced = ConcurrentHashMap.newKeySet();
+  private final Set<String> unsynced = ConcurrentHashMap.newKeySet();
 
   List<String> names(String prefix) {
     return files.keySet().stream().filter(name -> name.startsWith(prefix)).toList();
@@ -72,7 +72,9 @@ private final Set<String> unsynced = ConcurrentHashMap.newKeySet();
 
   @Override
   public void list(String directory, Consumer<Entry> visitor) {
-if (directory.equals("data")) { listedData.get().forEach(visitor); }
+    if (directory.equals("data")) {
+      listedData.get().forEach(visitor);
+    }
     files.forEach(
         (name, file) -> {
           if (name.startsWith(directory + "/")) {

@@ -1,6 +1,5 @@
 package dev.trivet.backup;
 
-
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
@@ -15,12 +14,14 @@ final class NotedProgress implements Progress {
 
   volatile Runnable onExpect = () -> {};
 
-Repository.Options options(@Nullable String key) {
+  Repository.Options options(@Nullable String key) {
     return new Repository.Options(key, new RateLimit(0), Duration.ZERO, this);
   }
 
   @Override
-  public void expect(long bytes) { onExpect.run(); }
+  public void expect(long bytes) {
+    onExpect.run();
+  }
 
   @Override
   public void advance(long bytes) {}

@@ -267,19 +267,21 @@ final class RepositoryFormatTest {
   }
 
   @Test
-void chunksThatDoNotFitIntoTheSpoolAreSavedAndRestored() {
-node.count = 3000;
-node.exists = number -> number == 0;
-System.setProperty(Spool.LIMIT_PROPERTY, "100");
-try {
-assertThat(restore(backUp())).isEqualTo(1);
-} finally { System.clearProperty(Spool.LIMIT_PROPERTY); }
+  void chunksThatDoNotFitIntoTheSpoolAreSavedAndRestored() {
+    node.count = 3000;
+    node.exists = number -> number == 0;
+    System.setProperty(Spool.LIMIT_PROPERTY, "100");
+    try {
+      assertThat(restore(backUp())).isEqualTo(1);
+    } finally {
+      System.clearProperty(Spool.LIMIT_PROPERTY);
+    }
 
-assertThat(node.restoredChunks).hasValue(30);
-}
+    assertThat(node.restoredChunks).hasValue(30);
+  }
 
-@Test
-void theMethodsOfFormatOneReadABackupOfFormatTwo() {
+  @Test
+  void theMethodsOfFormatOneReadABackupOfFormatTwo() {
     BackupSummary backup = backUp();
     Repository repository = repository();
 

@@ -1,6 +1,5 @@
 package dev.trivet.backup;
 
-
 import com.google.common.collect.FluentIterable;
 import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.backup.repository.Repository;
@@ -143,12 +142,13 @@ public final class BackupTransfer {
     }
     for (ExtentSize extent : exported.getExtentsList()) {
       if (draft.add(extent)) {
-        List<Piece> missing = missingPieces(new IndexDraft.UsedExtent(extent, draft.sections().getLast()));
-if (!missing.isEmpty()) {
-draft.markUnsent(extent);
-unsentBytes += missing.stream().mapToLong(Piece::sizeBytes).sum();
-}
-}
+        List<Piece> missing =
+            missingPieces(new IndexDraft.UsedExtent(extent, draft.sections().getLast()));
+        if (!missing.isEmpty()) {
+          draft.markUnsent(extent);
+          unsentBytes += missing.stream().mapToLong(Piece::sizeBytes).sum();
+        }
+      }
     }
     if (!writer.splitsIndex() && draft.listBytes() > Storage.MAX_FILE_BYTES) {
       throw ErrorCode.REPOSITORY_UNUSABLE.exception(

@@ -26,13 +26,14 @@ import java.util.stream.LongStream;
 
 /**
  * The index of a backup in progress, in temporary files. A part ends after an entry that is chosen
- * by its hash, so backups share the parts in which nothing has changed. Only {@link #markLost} is thread-safe.
+ * by its hash, so backups share the parts in which nothing has changed. Only {@link #markLost} is
+ * thread-safe.
  */
 final class IndexDraft implements AutoCloseable {
   private static final int AVERAGE_PART_ENTRIES = 2048;
   private static final int MAX_PART_ENTRIES = 4 * AVERAGE_PART_ENTRIES;
-private static final int ID_BYTES = 16;
-private static final int UNSENT_BYTES = ID_BYTES + Long.BYTES + Integer.BYTES;
+  private static final int ID_BYTES = 16;
+  private static final int UNSENT_BYTES = ID_BYTES + Long.BYTES + Integer.BYTES;
 
   /** An extent, and one of the sections that use it. */
   record UsedExtent(ExtentSize extent, Section section) {}
@@ -49,7 +50,7 @@ private static final int UNSENT_BYTES = ID_BYTES + Long.BYTES + Integer.BYTES;
   private final DiskMap extents = new DiskMap();
 
   private final ScratchFile unsent = new ScratchFile();
-private final DiskMap chunks = new DiskMap();
+  private final DiskMap chunks = new DiskMap();
   private final DiskMap lost = new DiskMap();
   private final SectionIndex.Builder openPart = SectionIndex.newBuilder();
   private final AtomicLong contentBytes = new AtomicLong();
@@ -73,7 +74,7 @@ private final DiskMap chunks = new DiskMap();
   /** Returns whether the extent is new to this backup. */
   boolean add(ExtentSize extent) {
     ByteString use = DiskMap.bytes(sections.size() - 1L);
-ByteString earlier = extents.update(extent.getId(), _ -> use);
+    ByteString earlier = extents.update(extent.getId(), _ -> use);
     if (!use.equals(earlier)) {
       openPart.addExtents(extent);
       maybeEndPart(extent.getId());
@@ -128,21 +129,32 @@ ByteString earlier = extents.update(extent.getId(), _ -> use);
   }
 
   /** Notes that the repository lacks an extent of the current section, or some of it. */
-void markUnsent(ExtentSize extent) {
-unsent.append(ByteBuffer.allocate(UNSENT_BYTES).put(extent.getId().toByteArray(), 0, ID_BYTES).putLong(extent.getSizeBytes()).putInt(sections.size() - 1).array());
-}
+  void markUnsent(ExtentSize extent) {
+    unsent.append(
+        ByteBuffer.allocate(UNSENT_BYTES)
+            .put(extent.getId().toByteArray(), 0, ID_BYTES)
+            .putLong(extent.getSizeBytes())
+            .putInt(sections.size() - 1)
+            .array());
+  }
 
-/** In the order of the rows. */
-Iterable<UsedExtent> unsentExtents() {
-return () -> LongStream.range(0, unsent.size() / UNSENT_BYTES).mapToObj(this::unsentExtent).iterator();
-}
+  /** In the order of the rows. */
+  Iterable<UsedExtent> unsentExtents() {
+    return () ->
+        LongStream.range(0, unsent.size() / UNSENT_BYTES).mapToObj(this::unsentExtent).iterator();
+  }
 
-private UsedExtent unsentExtent(long number) {
-ByteBuffer in = ByteBuffer.wrap(unsent.read(number * UNSENT_BYTES, UNSENT_BYTES));
-return new UsedExtent(ExtentSize.newBuilder().setId(ByteString.copyFrom(in, ID_BYTES)).setSizeBytes(in.getLong()).build(), sections.get(in.getInt()));
-}
+  private UsedExtent unsentExtent(long number) {
+    ByteBuffer in = ByteBuffer.wrap(unsent.read(number * UNSENT_BYTES, UNSENT_BYTES));
+    return new UsedExtent(
+        ExtentSize.newBuilder()
+            .setId(ByteString.copyFrom(in, ID_BYTES))
+            .setSizeBytes(in.getLong())
+            .build(),
+        sections.get(in.getInt()));
+  }
 
-Iterable<SectionIndex> partsOf(int section) {
+  Iterable<SectionIndex> partsOf(int section) {
     int end = section + 1 < sections.size() ? firstParts.get(section + 1) : (int) parts.size();
     return () -> IntStream.range(firstParts.get(section), end).mapToObj(this::part).iterator();
   }
@@ -193,6 +205,6 @@ Iterable<SectionIndex> partsOf(int section) {
   @Override
   public void close() {
     List.of(parts, extents, chunks, lost).forEach(DiskMap::close);
-unsent.close();
+    unsent.close();
   }
 }

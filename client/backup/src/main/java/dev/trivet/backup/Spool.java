@@ -1,6 +1,5 @@
 package dev.trivet.backup;
 
-
 import com.google.common.collect.Iterables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -12,9 +11,9 @@ import java.util.function.Function;
 /** A limited amount of chunks of rows in a temporary file. Thread-safe. */
 final class Spool implements AutoCloseable {
   /** Lets tests reach the limit. */
-static final String LIMIT_PROPERTY = "trivet.backup.spool-bytes";
+  static final String LIMIT_PROPERTY = "trivet.backup.spool-bytes";
 
-private final long limitBytes = Long.getLong(LIMIT_PROPERTY, 256 << 20);
+  private final long limitBytes = Long.getLong(LIMIT_PROPERTY, 256 << 20);
 
   /** By hash. */
   private final DiskMap chunks = new DiskMap();
