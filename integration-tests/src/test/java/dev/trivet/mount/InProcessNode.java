@@ -47,7 +47,7 @@ final class InProcessNode implements AutoCloseable {
   }
 
   InProcessNode(int featureLevel) throws IOException {
-    cluster = new ApiCluster(List.of(TokenKind.SIMPLE));
+    cluster = new ApiCluster(List.of(TokenKind.SIMPLE), featureLevel);
     node = cluster.leader();
     var _ = node.replica.propose(FeatureLevel.raiseTo(featureLevel)).join();
     InstantSource clock = InstantSource.system();

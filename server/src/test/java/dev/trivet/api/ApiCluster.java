@@ -8,6 +8,7 @@ import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.TakeLeadership;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.ReadView;
 import io.grpc.Status;
@@ -44,6 +45,11 @@ public final class ApiCluster implements AutoCloseable {
 
   /** The same, each with its kind of tokens. */
   public ApiCluster(List<TokenKind> tokens) throws IOException {
+    this(tokens, FeatureLevel.HIGHEST);
+  }
+
+  /** The same, at a feature level. */
+  public ApiCluster(List<TokenKind> tokens, int featureLevel) throws IOException {
     folder = Files.createTempDirectory("trivet-api");
     List<Integer> ports = Ports.free(3 * tokens.size());
     List<Member> members = new ArrayList<>();
@@ -59,7 +65,8 @@ public final class ApiCluster implements AutoCloseable {
     }
     for (int i = 0; i < tokens.size(); i++) {
       Member member = members.get(i);
-      nodes.add(new ApiNode(folder.resolve(member.name()), member, members, tokens.get(i)));
+      nodes.add(
+          new ApiNode(folder.resolve(member.name()), member, members, tokens.get(i), featureLevel));
     }
     leader();
   }

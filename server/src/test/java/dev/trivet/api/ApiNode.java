@@ -30,7 +30,6 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.server.Replica;
 import dev.trivet.state.StateMachine;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.watch.StoreEvents;
@@ -79,7 +78,8 @@ public final class ApiNode implements AutoCloseable {
   private final ClientApi api;
   private final ClientPort port;
 
-  ApiNode(Path directory, Member self, List<Member> voters, TokenKind tokens) throws IOException {
+  ApiNode(Path directory, Member self, List<Member> voters, TokenKind tokens, int featureLevel)
+      throws IOException {
     this.self = self;
     store = Store.open(directory.resolve("store"), StoreOptions.DEFAULT);
     channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, voters);
@@ -103,7 +103,7 @@ public final class ApiNode implements AutoCloseable {
                 Duration.ofMillis(1500),
                 "",
                 PeerTrust.NONE,
-                FeatureLevel.HIGHEST),
+                featureLevel),
             state,
             List.of(hub, lessor),
             channels,
