@@ -42,6 +42,12 @@ final class ImageEntrypointIT {
         .contains("serve.name = default");
   }
 
+  @Test
+  void theKeyHistoryOfAStackBecomesTheNodesRetention() throws Exception {
+    assertThat(run(List.of("env", "TRIVET_STACK_KEY_HISTORY=24h"), "", "serve", "--print-config"))
+        .contains("serve.auto-compaction-retention = 24h");
+  }
+
   /** Released stack files select the collector, and commands in their containers inherit that. */
   @Test
   void anOverrideMaySelectAnotherCollector() throws Exception {
