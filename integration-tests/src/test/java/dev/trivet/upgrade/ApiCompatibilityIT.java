@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,9 +34,19 @@ final class ApiCompatibilityIT {
 
   @TempDir private Path directory;
 
+  /** A method of its own, so that it can run without building the earlier releases. */
+  @Test
+  void theLatestReleaseIsBinaryCompatible() throws Exception {
+    assertCompatible(Release.V0_3);
+  }
+
   @ParameterizedTest
-  @EnumSource
-  void everyReleasedPublicClassIsBinaryCompatible(Release release) throws Exception {
+  @EnumSource(names = "V0_3", mode = EnumSource.Mode.EXCLUDE)
+  void theEarlierReleasesAreBinaryCompatible(Release release) throws Exception {
+    assertCompatible(release);
+  }
+
+  private void assertCompatible(Release release) throws Exception {
     List<Path> released = jars(Version.releasedLibraries(release, directory));
     List<Path> current =
         jars(Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib")));
