@@ -4,12 +4,13 @@ import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.node.KeyRetention;
+import dev.trivet.settings.OfOneCommand;
 import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
 /** etcd's options for the automatic compaction of the key history. */
-final class CompactionOptions {
+final class CompactionOptions implements OfOneCommand {
   @Option(
       names = "--auto-compaction-mode",
       paramLabel = "MODE",
