@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ final class LargeDataIT {
   }
 
   @Test
+  @Timeout(600)
   void aNodeAndItsMaintenanceWorkInASmallHeapThatDoesNotGrowWithTheExtents() throws Exception {
     double smallMebibytes;
     try (OneNodeRun small = new OneNodeRun(new DataSet(20_000), folder, SMALL_HEAP)) {

@@ -12,6 +12,10 @@ import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
+import dev.trivet.proto.scrub.GetScrubRequest;
+import dev.trivet.proto.scrub.ScrubGrpc;
+import dev.trivet.proto.scrub.ScrubStatus;
+import dev.trivet.proto.scrub.StartScrubRequest;
 import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +54,31 @@ final class GeneratorTest {
         assertThatThrownBy(() -> client.trivet().cluster().remove("n3"))
             .hasMessageContaining(" " + lost + " extents");
       }
+    }
+  }
+
+  @Test
+  void generatedDataPassesAScrubAndIsCleanedOnlyWhereItWasOverwritten() throws Exception {
+    DataSet data = new DataSet(20_000);
+    NodeProcess node = Generator.generate(data, 1, directory).getFirst();
+    try (Node _ = start(node);
+        DataClient client = new DataClient(data, node.endpoint())) {
+      client.checkObjects();
+      double liveBytes = (double) client.overwrite();
+
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(client.metric("trivet_cleaner_moved_bytes_total"))
+                      .isEqualTo(liveBytes));
+
+      client.checkFiles(DataSet.volume(0));
+      var scrub = ScrubGrpc.newBlockingStub(client.trivet().channel());
+      var _ = scrub.startScrub(StartScrubRequest.getDefaultInstance());
+      await()
+          .until(
+              () -> scrub.getScrub(GetScrubRequest.getDefaultInstance()).getVerdict(),
+              ScrubStatus.Verdict.CLEAN::equals);
     }
   }
 
