@@ -17,12 +17,19 @@ import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.blobs.ObjectTransaction;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * A cluster of one node in this process, with an S3 port, an imported access key and the command
@@ -62,7 +69,9 @@ final class InProcessNode implements AutoCloseable {
 
   static S3Client s3At(String url) {
     return S3Clients.create(
-        new S3Storage.Endpoint(URI.create(url), "us-east-1", KEY_ID, SECRET), null, List.of());
+        new S3Storage.Endpoint(URI.create(url), "us-east-1", KEY_ID, SECRET),
+        null,
+        List.of(new ContentMd5()));
   }
 
   static byte[] randomBytes(int size) {
@@ -120,5 +129,22 @@ final class InProcessNode implements AutoCloseable {
     s3.close();
     client.close();
     cluster.close();
+  }
+
+  /** Older versions of MinIO require this header with some settings, and the SDK omits it. */
+  private static final class ContentMd5 implements ExecutionInterceptor {
+    @Override
+    public SdkHttpRequest modifyHttpRequest(
+        Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+      SdkHttpRequest request = context.httpRequest();
+      if (context.requestBody().isEmpty() || request.numRawQueryParameters() != 1) {
+        return request;
+      }
+      try (InputStream body = context.requestBody().get().contentStreamProvider().newStream()) {
+        return request.toBuilder().putHeader("Content-MD5", Md5Utils.md5AsBase64(body)).build();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 }

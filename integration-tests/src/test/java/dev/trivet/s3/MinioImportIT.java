@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.AutoCloseableSoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,24 +69,31 @@ final class MinioImportIT {
       System.out.printf(
           "%sThe resumed import took %d ms%n", resumed, (System.nanoTime() - start) / 1_000_000);
 
-      assertThat(resumed)
-          .containsPattern("many: [1-9].* [1-9][0-9]* unchanged")
-          .doesNotContain("not carried over");
-      assertThat(
-              node.run(0, command + " --delete").lines().filter(line -> !line.endsWith("so far")))
-          .hasSize(4)
-          .allMatch(line -> line.matches(".*: 0 copied.* 0 updated, 0 deleted, 0 failed"));
-      SampleBucket copy = new SampleBucket(node.s3, "sample");
-      assertThat(copy.versions()).isEqualTo(before).isEqualTo(sample.versions());
-      assertThat(copy.settings()).isEqualTo(sample.settings());
-      assertThat(new SampleBucket(node.s3, "locked").versions())
-          .isEqualTo(new SampleBucket(minio, "locked").versions());
-      assertThat(node.run(0, "bucket inspect many"))
-          .containsPattern("old versions +" + Math.ceilDiv(OBJECTS, 3) + " ");
-      assertThat(rcloneCheck(node, "many")).contains(" " + OBJECTS + " matching files");
-      assertThat(rcloneCheck(node, "plain"))
-          .contains(" 0 differences")
-          .doesNotContain("could not be checked");
+      try (AutoCloseableSoftAssertions softly = new AutoCloseableSoftAssertions()) {
+        softly
+            .assertThat(resumed)
+            .containsPattern("many: [1-9].* [1-9][0-9]* unchanged")
+            .doesNotContain("not carried over");
+        softly
+            .assertThat(
+                node.run(0, command + " --delete").lines().filter(line -> !line.endsWith("so far")))
+            .hasSize(4)
+            .allMatch(line -> line.matches(".*: 0 copied.* 0 updated, 0 deleted, 0 failed"));
+        SampleBucket copy = new SampleBucket(node.s3, "sample");
+        softly.assertThat(copy.versions()).isEqualTo(before).isEqualTo(sample.versions());
+        softly.assertThat(copy.settings()).isEqualTo(sample.settings());
+        softly
+            .assertThat(new SampleBucket(node.s3, "locked").versions())
+            .isEqualTo(new SampleBucket(minio, "locked").versions());
+        softly
+            .assertThat(node.run(0, "bucket inspect many"))
+            .containsPattern("old versions +" + Math.ceilDiv(OBJECTS, 3) + " ");
+        softly.assertThat(rcloneCheck(node, "many")).contains(" " + OBJECTS + " matching files");
+        softly
+            .assertThat(rcloneCheck(node, "plain"))
+            .contains(" 0 differences")
+            .doesNotContain("could not be checked");
+      }
     }
   }
 
