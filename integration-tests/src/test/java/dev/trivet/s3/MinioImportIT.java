@@ -133,6 +133,7 @@ final class MinioImportIT {
       throws IOException, InterruptedException {
     List<String> words =
         new ArrayList<>(LocalCluster.java(List.of("-Xmx64m", "-XX:TieredStopAtLevel=1")));
+    words.add(LocalCluster.MAIN);
     words.addAll(List.of(node.words(command + " --parallel 2")));
     Process importer = start(new ProcessBuilder(words), "import.log");
     await()
