@@ -124,6 +124,7 @@ final class OutputFormsIT {
           Use.of("volume export", "kept FILE-@", "1\n"),
           Use.after("volume export kept FILE-@", "volume import", "imported-@ FILE-@", "1\n"),
           Use.of("volume ls", "", "(?s).*kept\n.*"),
+          Use.refused("volume manifests", "nobody", ErrorCode.VOLUME_NOT_FOUND.exitCode()),
           Use.of("volume close-journal", "kept --accept-loss", ""),
           Use.after("volume create gone-@", "volume rm", "gone-@", ""),
           Use.of("volume update", "kept --quota 1g --durability close", "kept\n"),
