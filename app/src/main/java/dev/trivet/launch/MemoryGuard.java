@@ -64,8 +64,7 @@ final class MemoryGuard {
   @SuppressWarnings("unused") // Only its size matters.
   private volatile byte @Nullable [] reserve = new byte[1 << 20];
 
-  @GuardedBy("this")
-  private byte @Nullable [] message;
+  @GuardedBy("this") private byte @Nullable [] message;
 
   private MemoryGuard(String[] arguments) {
     this.arguments = arguments;

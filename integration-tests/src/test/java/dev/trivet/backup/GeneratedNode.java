@@ -64,8 +64,7 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
   final AtomicInteger reads = new AtomicInteger();
   final AtomicInteger restoredChunks = new AtomicInteger();
 
-  @GuardedBy("this")
-  private final BitSet restored = new BitSet();
+  @GuardedBy("this") private final BitSet restored = new BitSet();
 
   private final AtomicLong clock = new AtomicLong();
   private final Server server;

@@ -43,18 +43,14 @@ final class ExtentIndex {
   /** The tokens that {@link #recent} or a reader refers to. Changed under the lock. */
   private final Map<ExtentId, Copy> known = new MapMaker().weakValues().makeMap();
 
-  @GuardedBy("this")
-  private final Deque<Copy> recent = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<Copy> recent = new ArrayDeque<>();
 
-  @GuardedBy("this")
-  private final Set<ExtentId> arriving = new HashSet<>();
+  @GuardedBy("this") private final Set<ExtentId> arriving = new HashSet<>();
 
-  @GuardedBy("this")
-  private final Set<ExtentId> leaving = new HashSet<>();
+  @GuardedBy("this") private final Set<ExtentId> leaving = new HashSet<>();
 
   /** Counts the arrivals and removals that began. A lookup that overlaps one is repeated. */
-  @GuardedBy("this")
-  private final long[] changes = new long[STRIPES];
+  @GuardedBy("this") private final long[] changes = new long[STRIPES];
 
   /**
    * The token of a file, compared by identity. A file keeps its token while anything refers to
@@ -218,8 +214,7 @@ final class ExtentIndex {
     return arriving.contains(id) || leaving.contains(id);
   }
 
-  @GuardedBy("this")
-  private Copy remember(ExtentId id, long sizeBytes) {
+  @GuardedBy("this") private Copy remember(ExtentId id, long sizeBytes) {
     Copy copy = new Copy(sizeBytes);
     known.put(id, copy);
     if (recent.size() == CACHED) {

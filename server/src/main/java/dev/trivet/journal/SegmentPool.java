@@ -17,8 +17,7 @@ final class SegmentPool {
   private final AtomicIntegerArray uses = new AtomicIntegerArray(MAX_SEGMENTS);
 
   /** Segments in which a write has failed. They are tried again once no other can be had. */
-  @GuardedBy("this")
-  private final BitSet failed = new BitSet();
+  @GuardedBy("this") private final BitSet failed = new BitSet();
 
   SegmentPool(Segments segments) {
     this.segments = segments;

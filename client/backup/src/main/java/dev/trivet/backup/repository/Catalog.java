@@ -29,8 +29,7 @@ final class Catalog implements AutoCloseable {
   private final DiskMap copies = new DiskMap();
 
   /** The causes for which the storage was listed again. */
-  @GuardedBy("this")
-  private final DiskMap refreshes = new DiskMap();
+  @GuardedBy("this") private final DiskMap refreshes = new DiskMap();
 
   private Catalog(Repository repository) {
     this.repository = repository;

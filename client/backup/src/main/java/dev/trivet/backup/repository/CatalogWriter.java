@@ -23,11 +23,9 @@ final class CatalogWriter implements ContentWriter {
   private final boolean compresses;
   private final AtomicLong unpackedBytes = new AtomicLong();
 
-  @GuardedBy("this")
-  private List<PackFile.Frame> openPack = new ArrayList<>();
+  @GuardedBy("this") private List<PackFile.Frame> openPack = new ArrayList<>();
 
-  @GuardedBy("this")
-  private int openPackBytes;
+  @GuardedBy("this") private int openPackBytes;
 
   CatalogWriter(Repository repository, RepositoryLock lock) {
     this.repository = repository;

@@ -35,19 +35,15 @@ final class MappedWrites {
   private final KernelPages pages;
 
   /** The last one by inode. Each entry has the size 1. */
-  @GuardedBy("this")
-  private final LruMap<Long, ForeignWrite> foreign = new LruMap<>(MAX_FILES);
+  @GuardedBy("this") private final LruMap<Long, ForeignWrite> foreign = new LruMap<>(MAX_FILES);
 
   /** The kernel has no page that predates the changes up to this position. */
-  @GuardedBy("this")
-  private long refreshedPosition;
+  @GuardedBy("this") private long refreshedPosition;
 
   /** The inode of the last conflict; 0 once it is reported. */
-  @GuardedBy("this")
-  private long unreported;
+  @GuardedBy("this") private long unreported;
 
-  @GuardedBy("this")
-  private long nextReportNanos = System.nanoTime();
+  @GuardedBy("this") private long nextReportNanos = System.nanoTime();
 
   MappedWrites(FileTable files, KernelPages pages) {
     this.files = files;

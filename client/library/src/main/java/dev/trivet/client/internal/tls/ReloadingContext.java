@@ -19,14 +19,11 @@ public final class ReloadingContext extends SslContext {
 
   private final CertificateFiles files;
 
-  @GuardedBy("this")
-  private ClientCertificates lastRead;
+  @GuardedBy("this") private ClientCertificates lastRead;
 
-  @GuardedBy("this")
-  private long readNanos = System.nanoTime();
+  @GuardedBy("this") private long readNanos = System.nanoTime();
 
-  @GuardedBy("this")
-  private SslContext context;
+  @GuardedBy("this") private SslContext context;
 
   public ReloadingContext(ClientCertificates first, CertificateFiles files) {
     this.files = files;
