@@ -37,11 +37,12 @@ final class LauncherCommands {
 
   @Command(
       name = "test",
-      customSynopsis = "trivet test [--quick | --system | --all] [MAVEN_ARGUMENT...]",
+      customSynopsis = "trivet test [--quick | --system | --all] [--lint] [MAVEN_ARGUMENT...]",
       description = {
         "Build a source checkout and run its tests.",
         "--quick runs only the fast in-process tests. --system runs the slower ones and those",
-        "that need other programs. --all runs every test."
+        "that need other programs. --all runs every test. These three include the static checks,",
+        "which --lint adds to the default tier."
       },
       footer = "Example: trivet test --quick")
   private static final class Test extends Placeholder {
