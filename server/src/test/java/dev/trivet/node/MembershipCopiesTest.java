@@ -194,6 +194,12 @@ final class MembershipCopiesTest {
               var _ = blobs.createBucket(create);
               return false;
             });
+    // Ratis ignores the vote of a node whose log is still empty, so none may be stopped earlier.
+    ListBucketsRequest list = ListBucketsRequest.getDefaultInstance();
+    for (int i = 2; i <= founderCount; i++) {
+      BlobsGrpc.BlobsBlockingStub other = BlobsGrpc.newBlockingStub(cluster().channel("n" + i));
+      patiently().until(() -> other.listBuckets(list).getBucketsCount() > 0);
+    }
   }
 
   /** The blobs are on n1 and n2. n3 was down meanwhile, is back, and cannot fetch them. */
