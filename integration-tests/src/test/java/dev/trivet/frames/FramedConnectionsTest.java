@@ -33,6 +33,7 @@ import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The real client and port over real sockets. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
+@Tag("system")
 final class FramedConnectionsTest extends FramePorts {
   private static final int BLOCK = 42;
 

@@ -49,11 +49,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A mount's data path, and single frames, against a real node with authentication. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("system")
 final class FramedReadsIT {
   private static final int SIZE = 200_000;
 

@@ -13,11 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the rows that the same change costs in stores whose sizes are a factor of ten apart. */
+@Tag("system")
 final class BackgroundCostTest {
   private static final int SMALL = 1_000;
   private static final int LARGE = 10 * SMALL;

@@ -44,6 +44,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.Test;
  * work advances a few rows at a time, so that every command meets it halfway. Half of the programs
  * start without the space index, and build it on their way.
  */
+@Tag("system")
 final class SnapshotModelTest {
   private static final int FIRST_SEED = Integer.getInteger("trivet.seed", 1);
   private static final int PROGRAMS =

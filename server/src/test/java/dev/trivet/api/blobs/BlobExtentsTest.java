@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** How blobs use extents during long transfers. */
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("system")
+@Tag("long")
 final class BlobExtentsTest {
   private static final int EXTENT_BYTES = 1 << 30;
   private static final int PIECE_BYTES = 4 << 20;

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
-@Tag("slow")
+@Tag("system")
 final class VolumesServiceTest {
   private static final int MESSAGE_BYTES = 256 << 10;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log that Ratis wrote, as a crash or a bad disk leaves it. */
-@Tag("slow")
+@Tag("system")
 final class TornTailTest {
   private static final int SECTOR = 512;
   private static final int HEADER = 8;
