@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("system")
+@Tag("long")
 final class KeptClusterIT {
   @TempDir private Path folder;
   private KeptCluster kept;

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What jetcd 0.8.6 offers, each face once. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("system")
+@Tag("long")
 final class JetcdIT {
   private static final Duration READY = Duration.ofMinutes(3);
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that hold on to connections and do not do their part, while another one is served. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("system")
+@Tag("long")
 final class HostileClientsIT {
   private static final Duration READY = Duration.ofMinutes(3);
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What our client writes is applied once, whatever is lost on the way. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("system")
+@Tag("long")
 final class OnceOnThreeNodesIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int WRITES = 300;

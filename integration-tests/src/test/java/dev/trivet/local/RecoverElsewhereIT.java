@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A surviving data directory is moved to a server with other addresses. */
 @Timeout(600)
-@Tag("system")
+@Tag("long")
 final class RecoverElsewhereIT {
   private static final Duration READY = Duration.ofMinutes(3);
   private static final List<String> FLAGS = List.of("-XX:TieredStopAtLevel=1");

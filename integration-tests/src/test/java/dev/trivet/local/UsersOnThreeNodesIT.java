@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Our own library and command line at three nodes that ask who calls. */
 @Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("system")
+@Tag("long")
 final class UsersOnThreeNodesIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final Duration SOON = Duration.ofSeconds(30);

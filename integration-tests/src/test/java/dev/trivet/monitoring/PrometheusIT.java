@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
-@Tag("system")
+@Tag("long")
 final class PrometheusIT {
   private static final Pattern METRIC =
       Pattern.compile("\\b(trivet|etcd|grpc_server|jvm|process)_\\w+");
@@ -265,7 +265,6 @@ final class PrometheusIT {
 
   @Test
   @Order(7)
-  @Tag("long")
   void killingOneNodeAndThenAnotherFiresTheirAlerts() throws Exception {
     List<NodeProcess> nodes = cluster.nodes.nodes();
 
@@ -284,7 +283,6 @@ final class PrometheusIT {
 
   @Test
   @Order(8)
-  @Tag("long")
   void withoutAQuorumTheBundleStillHasTheSurvivorsMetrics() throws Exception {
     Map<String, String> files = bundle("broken.zip", 1);
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator sees and does when two of three nodes have lost their journal segments. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("system")
+@Tag("long")
 final class BlockedJournalIT {
   private static final Duration READY = Duration.ofMinutes(3);
   private static final String VOLUME = "orders";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One round of {@code trivet chaos rounds databases}. */
 @Tag("exclusive")
-@Tag("system")
+@Tag("long")
 final class DatabaseCrashIT {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)

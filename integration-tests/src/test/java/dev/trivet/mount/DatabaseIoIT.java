@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What databases need from a volume when it is full and when its mount dies. One node suffices. */
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("system")
+@Tag("long")
 final class DatabaseIoIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
   private static final int BLOCK_BYTES = 4096;

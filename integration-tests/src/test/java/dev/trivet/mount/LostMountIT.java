@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a mount promises when it, a node or its cluster is lost, or its users do not let go. */
-@Tag("system")
+@Tag("long")
 final class LostMountIT extends MountedVolumes {
   @Test
   void whatFsyncConfirmedIsThereWhenTheMountIsKilled() throws Exception {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * What {@code mount}, {@code umount} and the drivers print in each form of output. They are
  * processes: what they do outlasts a call, and ends with them.
  */
-@Tag("system")
+@Tag("long")
 final class MountFormsIT extends MountedVolumes {
   /** What a command prints as each form; {@code @} stands for a path. */
   private record Forms(String table, String json, String yaml, String value) {

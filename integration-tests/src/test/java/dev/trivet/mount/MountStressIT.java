@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** About a minute of the chaos workloads {@code stress} and {@code shared-stress}. */
-@Tag("system")
+@Tag("long")
 @Tag("exclusive")
 final class MountStressIT {
   @Test

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A file with a rewritten hot part and a growing tail, which pins one page in every extent. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("system")
+@Tag("long")
 final class OverwrittenSpaceIT {
   private static final int HOT_BYTES = 1 << 20;
   private static final int PAGE_BYTES = 8 << 10;

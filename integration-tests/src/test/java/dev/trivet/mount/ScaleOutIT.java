@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code trivet chaos scale-out} with the smallest disks. */
 @Tag("exclusive")
-@Tag("system")
+@Tag("long")
 final class ScaleOutIT {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * longer search, set the properties {@code trivet.fuzz.runs} and {@code trivet.fuzz.seed}. A
  * failure shows its input in Base64.
  */
-@Tag("system")
+@Tag("long")
 final class FuzzIT {
   private static final int RUNS = Integer.getInteger("trivet.fuzz.runs", 10_000);
   private static final int SEED = Integer.getInteger("trivet.fuzz.seed", 1);

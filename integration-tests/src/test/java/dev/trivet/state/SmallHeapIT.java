@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link LargeCommands} in a process whose heap is smaller than the data that they cover. */
-@Tag("system")
+@Tag("long")
 final class SmallHeapIT {
   /** Less than any of the large cases needs if it does all its work in one command. */
   private static final long MAX_ROWS = 70_000;

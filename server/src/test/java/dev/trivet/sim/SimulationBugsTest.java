@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The simulation finds mistakes that are made on purpose, and says what they break. */
-@Tag("system")
+@Tag("long")
 final class SimulationBugsTest {
   private static final int MAX_SEEDS = 400;
 

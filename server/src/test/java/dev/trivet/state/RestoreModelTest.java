@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of random key spaces, restored row by row in any order, some rows twice. */
-@Tag("system")
+@Tag("long")
 final class RestoreModelTest {
   private static final List<Table> SAME = List.of(Table.CURRENT, Table.REVISIONS, Table.LEASE_KEY);
   private static final List<Counter> AUTH_COUNTERS =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The journal's model finds bugs that are planted in the real classes' bytecode. */
 @ExtendWith(MutedLog.class)
-@Tag("system")
+@Tag("long")
 final class JournalBugsTest {
   private static final String EPOCH = "dev.trivet.journal.HeldEpoch";
   private static final String HOLDER = "dev.trivet.journal.JournalHolder";
