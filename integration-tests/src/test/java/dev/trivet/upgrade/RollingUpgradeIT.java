@@ -270,8 +270,11 @@ final class RollingUpgradeIT {
     nodes.start("n3", released);
     await().atMost(Nodes.LIMIT).until(() -> !nodes.get("n3").isRunning());
     assertThat(nodes.get("n3").awaitEnd()).isEqualTo(ErrorCode.DATA_TOO_NEW.exitCode());
+    // A release looks at the tables before the format, and level 7 creates one for existing data.
     assertThat(nodes.log("n3"))
-        .contains("has format " + NEWEST_FORMAT + ", this version reads " + readable);
+        .containsAnyOf(
+            "has format " + NEWEST_FORMAT + ", this version reads " + readable,
+            "has tables that this version does not know");
     nodes.start("n3", Version.current());
     nodes.awaitReady();
   }
