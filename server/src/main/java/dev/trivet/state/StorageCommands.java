@@ -121,7 +121,7 @@ final class StorageCommands {
     };
   }
 
-  /** A user who has lost write access must not keep a writer's hold on the volume. */
+  /** A user who has lost write access must not keep a writable session of the volume. */
   private void requireOriginalAccess(SessionRecord session) {
     if (!session.getIsReadOnly() && FencingRules.areEnabled(context)) {
       access.requireWrite(session);
