@@ -22,6 +22,7 @@ import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.JobExtents;
 import dev.trivet.proto.backup.ListHistoryRequest;
 import dev.trivet.proto.backup.ReadExtentRequest;
+import dev.trivet.proto.backup.ReadExtentsRequest;
 import dev.trivet.proto.backup.ReadRowsRequest;
 import dev.trivet.proto.backup.RestoreJob;
 import dev.trivet.proto.backup.RestoreStep;
@@ -121,6 +122,20 @@ final class BackupCalls {
           }
           return bytes.array();
         });
+  }
+
+  /**
+   * One attempt to read small ranges together. It returns the bytes of the first ones, and none if
+   * the node fails or is of an older version. The caller reads the rest with {@link #readExtent}.
+   */
+  List<ByteString> readExtents(List<ReadExtentRequest> ranges) {
+    try {
+      return stub()
+          .readExtents(ReadExtentsRequest.newBuilder().addAllRanges(ranges).build())
+          .getDataList();
+    } catch (StatusRuntimeException _) {
+      return List.of();
+    }
   }
 
   /** One attempt, which reads the pieces as it sends them. */

@@ -1,6 +1,9 @@
 package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
+import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;
@@ -17,11 +20,13 @@ import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.ReadExtentRequest;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +46,19 @@ public final class BackupTransfer {
   /** This many chunks or parts of the index wait in memory to be sent together. */
   private static final int BATCH_FILES = 12;
 
-  private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {}
+  // A node's limits for the pieces of one request.
+  private static final int GROUP_PIECES = 256;
+  private static final int GROUP_BYTES = 256 << 10;
+
+  private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {
+    ReadExtentRequest range() {
+      return ReadExtentRequest.newBuilder()
+          .setId(of.extent().getId())
+          .setOffset((long) number * StoredFile.PIECE_BYTES)
+          .setLength(sizeBytes)
+          .build();
+    }
+  }
 
   private final BackupCalls calls;
   private final Repository repository;
@@ -197,15 +214,48 @@ public final class BackupTransfer {
           writer.write(repository.describe(rows), rows);
           repository.progress().advance(rows.length);
         });
-    Workers.drain(
-        FluentIterable.from(draft.unsentExtents()).transformAndConcat(this::missingPieces),
-        piece -> {
-          byte[] payload = read(piece);
-          if (payload != null) {
-            writer.write(piece.of().extent(), piece.number(), payload);
-          }
-          repository.progress().advance(piece.sizeBytes());
-        });
+    Iterable<Piece> pieces =
+        FluentIterable.from(draft.unsentExtents()).transformAndConcat(this::missingPieces);
+    Workers.drain(() -> groups(Iterators.peekingIterator(pieces.iterator())), this::send);
+  }
+
+  /** Small pieces are read together, because a request costs more than their bytes do. */
+  private static Iterator<List<Piece>> groups(PeekingIterator<Piece> pieces) {
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return pieces.hasNext();
+      }
+
+      @Override
+      public List<Piece> next() {
+        List<Piece> group = new ArrayList<>();
+        int bytes = 0;
+        do {
+          group.add(pieces.next());
+          bytes += group.getLast().sizeBytes();
+        } while (pieces.hasNext()
+            && group.size() < GROUP_PIECES
+            && bytes + pieces.peek().sizeBytes() <= GROUP_BYTES);
+        return group;
+      }
+    };
+  }
+
+  private void send(List<Piece> group) {
+    List<ByteString> received =
+        group.size() == 1
+            ? List.of()
+            : calls.readExtents(group.stream().map(Piece::range).toList());
+    for (int i = 0; i < group.size(); i++) {
+      Piece piece = group.get(i);
+      boolean isReceived = i < received.size() && received.get(i).size() == piece.sizeBytes();
+      byte[] payload = isReceived ? received.get(i).toByteArray() : read(piece);
+      if (payload != null) {
+        writer.write(piece.of().extent(), piece.number(), payload);
+      }
+      repository.progress().advance(piece.sizeBytes());
+    }
   }
 
   /** Null if the cluster has lost it. */

@@ -94,7 +94,10 @@ final class AuditedCalls {
     add(NEVER, "trivet.monitor.v1.Monitor", "GetHistory GetEvents GetDiagnostics");
     add(NEVER, "trivet.volumes.v1.VolumeSnapshots", "List");
     add(ALWAYS, "trivet.volumes.v1.VolumeSnapshots", "Create Delete Rollback");
-    add(NEVER, "trivet.backup.v1.Backups", "UpdateRun ReadExtent FindMissing WriteExtent");
+    add(
+        NEVER,
+        "trivet.backup.v1.Backups",
+        "UpdateRun ReadExtent ReadExtents FindMissing WriteExtent");
     add(NEVER, "trivet.backup.v1.Backups", "ListHistory");
     add(ALWAYS, "trivet.backup.v1.Backups", "ReadRows");
     add(BY_REQUEST, "trivet.backup.v1.Backups", "Restore");

@@ -19,6 +19,8 @@ import dev.trivet.proto.backup.JobExtents;
 import dev.trivet.proto.backup.ListHistoryRequest;
 import dev.trivet.proto.backup.ListHistoryResponse;
 import dev.trivet.proto.backup.ReadExtentRequest;
+import dev.trivet.proto.backup.ReadExtentsRequest;
+import dev.trivet.proto.backup.ReadExtentsResponse;
 import dev.trivet.proto.backup.ReadRowsRequest;
 import dev.trivet.proto.backup.RestoreJob;
 import dev.trivet.proto.backup.RestoreStep;
@@ -49,6 +51,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final ExtentReads reads;
   private final SpaceMonitor space;
   private final AuthInterceptor authInterceptor;
   private final AdminService.About about;
@@ -66,6 +69,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     this.log = log;
     this.store = store;
     this.extents = extents;
+    this.reads = new ExtentReads(extents);
     this.space = space;
     this.authInterceptor = authInterceptor;
     this.about = about;
@@ -122,19 +126,15 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   public void readExtent(ReadExtentRequest request, StreamObserver<ExtentBytes> observer) {
     ReplyStream.begin(
         observer,
-        replies -> {
-          ExtentId id = extentId(request.getId());
-          long offset = request.getOffset();
-          long length = request.getLength();
-          if (offset < 0 || length < 0 || offset + length < 0) {
-            throw ErrorCode.INVALID_RANGE.exception();
-          }
-          extents.read(
-              id,
-              offset,
-              length,
-              data -> replies.send(ExtentBytes.newBuilder().setData(data).build()));
-        });
+        replies ->
+            reads.one(
+                request, data -> replies.send(ExtentBytes.newBuilder().setData(data).build())));
+  }
+
+  @Override
+  public void readExtents(
+      ReadExtentsRequest request, StreamObserver<ReadExtentsResponse> observer) {
+    ReplyStream.begin(observer, replies -> replies.send(reads.batch(request.getRangesList())));
   }
 
   /** The last step may turn authentication on and then be retried, so apply authorizes it. */
