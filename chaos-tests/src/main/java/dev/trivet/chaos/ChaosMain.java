@@ -100,6 +100,11 @@ public final class ChaosMain {
               "COUNT COUNT3 DIR",
               "measure one node on generated data, and replace one of three"),
           new Subcommand(
+              "endurance",
+              "endurance.Endurance",
+              "MINUTES DIR",
+              "check that resources level off under load, backups and faults; needs root"),
+          new Subcommand(
               "metadata",
               "bench.MetadataCost",
               "COUNT DIR",

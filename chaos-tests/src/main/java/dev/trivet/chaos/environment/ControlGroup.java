@@ -42,7 +42,7 @@ public final class ControlGroup {
   }
 
   /** Why cgroups cannot be used; empty if they can. */
-  static String obstacle() {
+  public static String obstacle() {
     for (Resource resource : Resource.values()) {
       if (!Files.isWritable(resource.parent().resolve("cgroup.procs"))
           || !Files.exists(resource.parent())) {
@@ -59,7 +59,18 @@ public final class ControlGroup {
    */
   public static ControlGroup around(LocalNode node, Resource resource, long limit)
       throws IOException {
-    Path group = resource.parent().resolve("trivet-chaos-" + node.name());
+    ControlGroup created = create(node.name(), resource, limit);
+    Files.writeString(created.group.resolve("cgroup.procs"), Long.toString(node.pid()));
+    return created;
+  }
+
+  /** Creates an empty group, with a limit as for {@link #around}. */
+  public static ControlGroup create(String name, Resource resource, long limit) throws IOException {
+    String obstacle = obstacle();
+    if (!obstacle.isEmpty()) {
+      throw new IOException(obstacle);
+    }
+    Path group = resource.parent().resolve("trivet-chaos-" + name);
     Files.createDirectories(group);
     String value =
         Long.toString(
@@ -68,8 +79,13 @@ public final class ControlGroup {
               case MEMORY -> limit;
             });
     Files.writeString(group.resolve(resource.limit), value);
-    Files.writeString(group.resolve("cgroup.procs"), Long.toString(node.pid()));
     return new ControlGroup(group, resource);
+  }
+
+  /** The words before a command that make it run in this group. */
+  public List<String> prefix() {
+    return List.of(
+        "sh", "-ec", "echo $$ >\"$0\"; exec \"$@\"", group.resolve("cgroup.procs").toString());
   }
 
   /** How often the limit was hit. */

@@ -1,6 +1,7 @@
 package dev.trivet.chaos.large;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.chaos.control.Processes;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.LookupRequest;

@@ -1,5 +1,6 @@
 package dev.trivet.chaos.large;
 
+import dev.trivet.chaos.control.Processes;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.OfflineExtents;
 import dev.trivet.local.NodeProcess;
@@ -86,6 +87,17 @@ public final class Generator {
     Folders.deleteTree(scratch);
     var _ = Processes.output("sync", "-f", directory.toAbsolutePath().toString());
     return identify(folders, clusterId);
+  }
+
+  /** The one node that {@link #generate} made in this directory. */
+  static NodeProcess existing(Path directory) throws IOException {
+    Path folder = directory.toAbsolutePath().resolve("n1");
+    Member self = new IdentityFile(folder).read().self();
+    return new NodeProcess(
+        self.name(),
+        folder,
+        new NodeProcess.Addresses(self.raftAddress(), self.peerAddress(), self.clientAddress()),
+        List.of());
   }
 
   private static List<NodeProcess> identify(List<Path> folders, String clusterId)

@@ -1,5 +1,6 @@
 package dev.trivet.chaos.large;
 
+import dev.trivet.chaos.control.Processes;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import java.io.IOException;
@@ -24,7 +25,7 @@ public final class OneNodeRun implements AutoCloseable {
   private final NodeProcess node;
 
   /**
-   * Generates the data.
+   * Generates the data, unless {@code trivet chaos generate} has just put it there.
    *
    * @param jvmFlags for the node and the commands; none for the default memory limits
    */
@@ -35,8 +36,12 @@ public final class OneNodeRun implements AutoCloseable {
     this.jvmFlags = List.copyOf(jvmFlags);
     figures.put("Files and objects", data.items());
     figures.put("Extents", data.extents());
-    List<NodeProcess> nodes = new ArrayList<>();
-    figures.time("Generating them", () -> nodes.addAll(Generator.generate(data, 1, directory)));
+    boolean isPrepared =
+        Files.exists(directory.resolve("n1")) && !Files.exists(directory.resolve("key"));
+    List<NodeProcess> nodes =
+        isPrepared
+            ? List.of(Generator.existing(directory))
+            : Generator.generate(data, 1, directory);
     this.cluster = LocalCluster.of(nodes, jvmFlags);
     this.node = nodes.getFirst();
   }

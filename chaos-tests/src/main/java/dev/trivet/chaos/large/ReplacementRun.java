@@ -1,6 +1,7 @@
 package dev.trivet.chaos.large;
 
 import dev.trivet.chaos.control.Leaders;
+import dev.trivet.chaos.control.Processes;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import java.io.ByteArrayInputStream;

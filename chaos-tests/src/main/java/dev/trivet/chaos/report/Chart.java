@@ -18,8 +18,16 @@ record Chart(String title, double lengthSeconds, List<Run.Inflicted> faults, Lis
    *
    * @param style a class of the style sheet
    */
-  record Line(
-      String label, String style, List<Run.Second> seconds, ToDoubleFunction<Run.Second> value) {}
+  record Line(String label, String style, List<Trend.Point> points) {
+    Line(String label, String style, List<Run.Second> seconds, ToDoubleFunction<Run.Second> value) {
+      this(
+          label,
+          style,
+          seconds.stream()
+              .map(second -> new Trend.Point(second.second() + 0.5, value.applyAsDouble(second)))
+              .toList());
+    }
+  }
 
   private static final int WIDTH = 900;
   private static final int HEIGHT = 170;
@@ -85,10 +93,9 @@ record Chart(String title, double lengthSeconds, List<Run.Inflicted> faults, Lis
 
   private String points(Line line, double top) {
     StringBuilder points = new StringBuilder();
-    for (Run.Second second : line.seconds()) {
-      double value = line.value().applyAsDouble(second);
+    for (Trend.Point point : line.points()) {
       points.append(
-          String.format(Locale.ROOT, "%.1f,%.1f ", x(second.second() + 0.5), y(value, top)));
+          String.format(Locale.ROOT, "%.1f,%.1f ", x(point.seconds()), y(point.value(), top)));
     }
     return "<polyline class=\"line %s\" points=\"%s\"/>"
         .formatted(line.style(), points.toString().strip());
@@ -96,7 +103,7 @@ record Chart(String title, double lengthSeconds, List<Run.Inflicted> faults, Lis
 
   private double highest() {
     return lines.stream()
-        .flatMapToDouble(line -> line.seconds().stream().mapToDouble(line.value()))
+        .flatMapToDouble(line -> line.points().stream().mapToDouble(Trend.Point::value))
         .max()
         .orElse(0);
   }

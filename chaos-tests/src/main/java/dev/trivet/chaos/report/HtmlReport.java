@@ -193,7 +193,7 @@ public final class HtmlReport {
     page.append("</tbody></table>").append(isEmpty ? "<p>None.</p>" : "").append("</section>\n");
   }
 
-  private static String style() {
+  static String style() {
     try (InputStream resource = HtmlReport.class.getResourceAsStream("report.css")) {
       if (resource == null) {
         throw new IllegalStateException("no resource report.css");

@@ -3,6 +3,7 @@ package dev.trivet.chaos.scaleout;
 import static dev.trivet.chaos.scaleout.Testbed.report;
 
 import dev.trivet.chaos.scaleout.SmallServers.Copy;
+import dev.trivet.chaos.workload.S3Load;
 import dev.trivet.chaos.workload.database.Pgbench;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

@@ -2,6 +2,7 @@ package dev.trivet.chaos.scaleout;
 
 import static dev.trivet.chaos.scaleout.Testbed.report;
 
+import dev.trivet.chaos.workload.S3Load;
 import dev.trivet.chaos.workload.database.Pgbench;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.proto.layout.MemberShare;

@@ -7,6 +7,7 @@ import dev.trivet.chaos.control.Verdict;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.scaleout.SmallServers.Copy;
+import dev.trivet.chaos.workload.S3Load;
 import dev.trivet.chaos.workload.database.Pgbench;
 import dev.trivet.client.ClusterHealth;
 import dev.trivet.client.TrivetClient;
@@ -82,7 +83,7 @@ record Testbed(
           S3Load objects = new S3Load(client, () -> servers.members().s3Endpoints());
           Pgbench database = new Pgbench(endpoints, LocalCluster.java(flags), directory)) {
         objects.start();
-        database.initialize();
+        database.initialize(1);
         report("the database is ready");
         violations =
             script.run(

@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** PostgreSQL and pgbench on a volume. No transaction may fail. Not thread-safe. */
+/**
+ * PostgreSQL and pgbench on a volume. No transaction may fail. Only the queries are thread-safe.
+ */
 public final class Pgbench implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final Pattern PROCESSED = Pattern.compile("actually processed: (\\d+)");
@@ -31,8 +33,21 @@ public final class Pgbench implements AutoCloseable {
   private @Nullable Process clients;
   private long acknowledged;
 
+  /** Mounts a volume at a directory, with a file for the mount's log. */
+  public interface Mounting {
+    WorkloadMount at(Path directory, Path log) throws IOException, InterruptedException;
+  }
+
   /** Creates and mounts the volume. */
   public Pgbench(List<String> endpoints, List<String> java, Path logs)
+      throws IOException, InterruptedException {
+    this(
+        (directory, log) -> new WorkloadMount("pgbench", endpoints, java, directory, log),
+        Postgres.Settings.TINY,
+        logs);
+  }
+
+  public Pgbench(Mounting mounting, Postgres.Settings settings, Path logs)
       throws IOException, InterruptedException {
     // The run's directory may be closed to the database's user, or too deep for a socket.
     scratch = Files.createTempDirectory("trivet-pgbench");
@@ -41,16 +56,22 @@ public final class Pgbench implements AutoCloseable {
     report = logs.resolve("pgbench.log");
     serverLog = logs.resolve("postgres.log");
     postgres =
-        new Postgres(new Database.Directories(volume.resolve("data"), scratch.resolve("sockets")));
-    mount = new WorkloadMount("pgbench", endpoints, java, volume, logs.resolve("mount.log"));
+        new Postgres(
+            new Database.Directories(volume.resolve("data"), scratch.resolve("sockets")), settings);
+    mount = mounting.at(volume, logs.resolve("mount.log"));
     server = new DatabaseServer(postgres, mount, serverLog);
   }
 
-  /** Creates the database and pgbench's tables, at scale 1. */
-  public void initialize() throws IOException, InterruptedException {
+  public WorkloadMount mount() {
+    return mount;
+  }
+
+  /** Creates the database and pgbench's tables, with 15 MiB for each unit of the scale. */
+  public void initialize(int scale) throws IOException, InterruptedException {
     postgres.initialize();
     server.connect().close();
-    Programs.run(postgres.pgbench("--initialize", "--quiet").toArray(String[]::new));
+    Programs.run(
+        postgres.pgbench("--initialize", "--quiet", "--scale=" + scale).toArray(String[]::new));
   }
 
   /** Starts the server if needed, and pgbench with these options. */
@@ -80,6 +101,11 @@ public final class Pgbench implements AutoCloseable {
 
   public long transactions() throws IOException, InterruptedException {
     return query("select count(*) from pgbench_history;");
+  }
+
+  /** A counter of write transactions. Unlike {@link #transactions}, it reads no table. */
+  public long nextTransactionId() throws IOException, InterruptedException {
+    return query("select pg_snapshot_xmax(pg_current_snapshot());");
   }
 
   /** Ends pgbench, and shuts the server down, because it would not survive a full disk. */
@@ -112,6 +138,26 @@ public final class Pgbench implements AutoCloseable {
       findings.add(
           "pgbench committed %d transactions, but %d are stored".formatted(acknowledged, stored));
     }
+    findings.addAll(checkAndShutDown());
+    return findings;
+  }
+
+  /** Starts on a copy of a running database's volume, and returns what is wrong. */
+  public List<String> checkCopy(long leastTransactions) throws IOException, InterruptedException {
+    postgres.adoptCopy();
+    long stored = transactions();
+    List<String> findings = checkAndShutDown();
+    findings.addAll(postgres.checkOffline());
+    if (stored < leastTransactions) {
+      findings.add(
+          "%d transactions were committed before the copy, but it has %d"
+              .formatted(leastTransactions, stored));
+    }
+    return findings;
+  }
+
+  private List<String> checkAndShutDown() throws IOException, InterruptedException {
+    List<String> findings = new ArrayList<>();
     if (query("select sum(abalance) from pgbench_accounts;")
         != query("select sum(delta) from pgbench_history;")) {
       findings.add("pgbench's balances do not match its history");

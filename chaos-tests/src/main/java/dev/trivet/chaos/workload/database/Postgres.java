@@ -11,6 +11,21 @@ import java.util.List;
 public final class Postgres implements Database {
   private static final Path PROGRAMS = Path.of("/usr/lib/postgresql/15/bin");
 
+  /**
+   * How the server runs.
+   *
+   * @param prefix the words before its command
+   */
+  public record Settings(List<String> prefix, int walSegmentMiB, List<String> options) {
+    /** Makes even a small database write its pages all the time. */
+    public static final Settings TINY =
+        new Settings(
+            List.of(),
+            1,
+            List.of("--shared_buffers=2MB", "--min_wal_size=2MB", "--max_wal_size=4MB"));
+  }
+
+  private final Settings settings;
   private final String data;
   private final String sockets;
 
@@ -18,9 +33,14 @@ public final class Postgres implements Database {
    * @throws IllegalStateException if PostgreSQL is not installed
    */
   public Postgres(Directories directories) {
+    this(directories, Settings.TINY);
+  }
+
+  Postgres(Directories directories, Settings settings) {
     if (!Files.isExecutable(PROGRAMS.resolve("postgres"))) {
       throw new IllegalStateException("PostgreSQL is not installed: apt-get install postgresql-15");
     }
+    this.settings = settings;
     this.data = directories.data().toString();
     this.sockets = directories.sockets().toString();
   }
@@ -29,7 +49,13 @@ public final class Postgres implements Database {
   public void initialize() throws IOException {
     Programs.run("install", "-d", "-o", "postgres", "-m", "700", data, sockets);
     Programs.run(
-        command("initdb", "--data-checksums", "--no-locale", "--wal-segsize=1", "-D", data)
+        command(
+                "initdb",
+                "--data-checksums",
+                "--no-locale",
+                "--wal-segsize=" + settings.walSegmentMiB(),
+                "-D",
+                data)
             .toArray(String[]::new));
   }
 
@@ -49,15 +75,12 @@ public final class Postgres implements Database {
 
   @Override
   public List<String> server() {
-    return command(
-        "postgres",
-        "-D",
-        data,
-        "--listen_addresses=",
-        "--unix_socket_directories=" + sockets,
-        "--shared_buffers=2MB",
-        "--min_wal_size=2MB",
-        "--max_wal_size=4MB");
+    List<String> command = new ArrayList<>(settings.prefix());
+    command.addAll(
+        command(
+            "postgres", "-D", data, "--listen_addresses=", "--unix_socket_directories=" + sockets));
+    command.addAll(settings.options());
+    return command;
   }
 
   @Override

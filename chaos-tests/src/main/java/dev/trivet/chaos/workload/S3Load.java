@@ -1,4 +1,4 @@
-package dev.trivet.chaos.scaleout;
+package dev.trivet.chaos.workload;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.accesskeys.AccessKey;
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * S3 objects whose number determines their content. Large ones fill the cluster. A background
  * thread writes small ones, and reads all at random. Each request goes to a random member.
  */
-final class S3Load implements AutoCloseable {
+public final class S3Load implements AutoCloseable {
   private static final String BUCKET = "scale-out";
   private static final int LARGE_BYTES = 2 << 20;
   private static final int SMALL_BYTES = 70 << 10;
@@ -65,23 +65,23 @@ final class S3Load implements AutoCloseable {
       Thread.ofPlatform().daemon().name("s3-load").unstarted(this::run);
   private volatile String lastFailure = "none";
 
-  S3Load(TrivetClient client, Supplier<List<String>> endpoints) {
+  public S3Load(TrivetClient client, Supplier<List<String>> endpoints) {
     this.endpoints = endpoints;
     client.blobs().ensureBucket(BUCKET);
     AccessKey key = client.access().createAccessKey("chaos");
     signer = new S3Signer(key.getAccessKeyId(), key.getSecretAccessKey(), "us-east-1");
   }
 
-  void start() {
+  public void start() {
     background.start();
   }
 
-  long bytes() {
+  public long bytes() {
     return acknowledged.values().stream().mapToLong(Integer::longValue).sum();
   }
 
   /** Writes until the objects have this size, or the cluster is full. */
-  void fill(long targetBytes) throws IOException, InterruptedException {
+  public void fill(long targetBytes) throws IOException, InterruptedException {
     Callable<Boolean> writer =
         () -> {
           int rejections = 0;
@@ -107,23 +107,46 @@ final class S3Load implements AutoCloseable {
   }
 
   /** Deletes large objects of all ages, until the rest has this size. */
-  void trim(long targetBytes) throws IOException, InterruptedException {
+  public void trim(long targetBytes) throws IOException, InterruptedException {
     List<Integer> candidates = new ArrayList<>(acknowledged.keySet());
     Collections.shuffle(candidates);
     for (int number : candidates) {
-      if (bytes() > targetBytes
-          && acknowledged.remove(number, LARGE_BYTES)
-          && !retry(
-              () ->
-                  send(Request.of("DELETE", resource(number)), OutputStream.nullOutputStream())
-                      == 204)) {
-        throw new IOException("S3 deletes keep failing: " + lastFailure);
+      if (bytes() > targetBytes && acknowledged.remove(number, LARGE_BYTES)) {
+        delete(number);
       }
     }
   }
 
+  /**
+   * Writes one object and reads another. Beyond {@code count} objects it deletes a random one,
+   * which leaves holes in packs.
+   *
+   * @return whether the write and the read succeeded
+   */
+  public boolean rotate(int bytes, int count) throws IOException, InterruptedException {
+    if (put(bytes) != 200) {
+      return false;
+    }
+    List<Map.Entry<Integer, Integer>> all = List.copyOf(acknowledged.entrySet());
+    Map.Entry<Integer, Integer> object = all.get(ThreadLocalRandom.current().nextInt(all.size()));
+    boolean isRead = verify(object);
+    if (all.size() > count) {
+      acknowledged.remove(object.getKey());
+      delete(object.getKey());
+    }
+    return isRead;
+  }
+
+  private void delete(int number) throws IOException, InterruptedException {
+    if (!retry(
+        () ->
+            send(Request.of("DELETE", resource(number)), OutputStream.nullOutputStream()) == 204)) {
+      throw new IOException("S3 deletes keep failing: " + lastFailure);
+    }
+  }
+
   /** Reads every acknowledged object, and returns all violations so far. */
-  List<String> check() throws InterruptedException {
+  public List<String> check() throws InterruptedException {
     for (Map.Entry<Integer, Integer> object : List.copyOf(acknowledged.entrySet())) {
       if (!retry(() -> verify(object))) {
         violations.add(resource(object.getKey()) + " cannot be read: " + lastFailure);
@@ -133,7 +156,7 @@ final class S3Load implements AutoCloseable {
     return List.copyOf(violations);
   }
 
-  String summary() {
+  public String summary() {
     return "%d objects of %d MiB; %d requests failed, the last with: %s"
         .formatted(acknowledged.size(), bytes() >> 20, failures.get(), lastFailure);
   }

@@ -1,4 +1,4 @@
-package dev.trivet.chaos.large;
+package dev.trivet.chaos.control;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs the benchmark's commands, and reads the memory and CPU time of processes. */
-final class Processes {
+/** Runs commands of Trivet, and reads the memory and CPU time of processes. */
+public final class Processes {
   private static final Pattern HISTOGRAM_TOTAL = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
   private static final double MIB = 1 << 20;
 
@@ -26,7 +26,7 @@ final class Processes {
    *
    * @return its peak resident memory in MiB
    */
-  static double trivet(NodeProcess node, List<String> jvmFlags, List<String> arguments)
+  public static double trivet(NodeProcess node, List<String> jvmFlags, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> flags =
         new ArrayList<>(
@@ -39,7 +39,7 @@ final class Processes {
                 .replaceFirst("/trivet\\.aot$", "/commands.aot"));
     command.add(LocalCluster.MAIN);
     command.addAll(arguments);
-    Path log = node.logFile().resolveSibling("command.log");
+    Path log = node.logFile().resolveSibling(arguments.getFirst() + "-command.log");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
     builder.environment().put("TRIVET_ENDPOINTS", node.endpoint());
@@ -64,7 +64,7 @@ final class Processes {
   }
 
   /** The heap that a full collection leaves. */
-  static double liveHeapMebibytes(long pid) throws IOException, InterruptedException {
+  public static double liveHeapMebibytes(long pid) throws IOException, InterruptedException {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
     return number(
             HISTOGRAM_TOTAL, output(jcmd.toString(), Long.toString(pid), "GC.class_histogram"))
@@ -72,14 +72,14 @@ final class Processes {
   }
 
   /** A size in /proc/PID/status. */
-  static double statusMebibytes(long pid, String field) throws IOException {
+  public static double statusMebibytes(long pid, String field) throws IOException {
     return number(
             Pattern.compile(field + ":\\s+(\\d+) kB"),
             Files.readString(Path.of("/proc/" + pid + "/status")))
         / 1024;
   }
 
-  static double cpuSeconds(long pid) {
+  public static double cpuSeconds(long pid) {
     return ProcessHandle.of(pid)
             .flatMap(process -> process.info().totalCpuDuration())
             .orElseThrow()
@@ -88,7 +88,7 @@ final class Processes {
   }
 
   /** The first group of the first match. */
-  static double number(Pattern pattern, String text) throws IOException {
+  public static double number(Pattern pattern, String text) throws IOException {
     Matcher matcher = pattern.matcher(text);
     if (!matcher.find()) {
       throw new IOException("no match for " + pattern + " in: " + text);
@@ -96,7 +96,7 @@ final class Processes {
     return Double.parseDouble(matcher.group(1));
   }
 
-  static String output(String... command) throws IOException, InterruptedException {
+  public static String output(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     if (process.waitFor() != 0) {
