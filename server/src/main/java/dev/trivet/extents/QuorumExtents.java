@@ -25,6 +25,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -76,6 +77,10 @@ public final class QuorumExtents implements ExtentStorage {
   private final RandomGenerator random;
   private final Duration stall;
   private final AtomicLong leftOut = new AtomicLong();
+
+  /** The members whose last read failed. Only the first failure of an outage is logged. */
+  private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
+
   private final Semaphore streamed = new Semaphore(MAX_STREAMED, true);
   private final Semaphore prompt = new Semaphore(MAX_PROMPT, true);
   private final Semaphore stragglers = new Semaphore(MAX_STRAGGLERS);
@@ -366,6 +371,12 @@ public final class QuorumExtents implements ExtentStorage {
     for (Member holder : placement.sources(id)) {
       try {
         peerReads.read(holder, id, delivery.next, end - delivery.next, delivery);
+        if (unreadable.remove(holder.name())) {
+          LOG.info(
+              getMarker("QuorumExtents.readable-again"),
+              "extents can be read from {} again",
+              holder.name());
+        }
         return true;
       } catch (TrivetException e) {
         if (delivery.next == end) {
@@ -379,12 +390,13 @@ public final class QuorumExtents implements ExtentStorage {
     return false;
   }
 
-  private static void note(
-      Member holder, ExtentId id, TrivetException failure, List<Failure> failures) {
+  private void note(Member holder, ExtentId id, TrivetException failure, List<Failure> failures) {
     if (failure.code() == ErrorCode.INVALID_RANGE) {
       throw failure;
     }
-    if (failure.code() != ErrorCode.EXTENT_UNAVAILABLE) {
+    boolean isOutage = failure.code() != ErrorCode.DATA_CORRUPT && !holder.equals(network.self());
+    if (failure.code() != ErrorCode.EXTENT_UNAVAILABLE
+        && (!isOutage || unreadable.add(holder.name()))) {
       LOG.warn(
           getMarker("QuorumExtents.extent-could-not-be-read-from"),
           "extent {} could not be read from {}: {}",

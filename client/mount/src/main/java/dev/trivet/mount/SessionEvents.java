@@ -3,7 +3,9 @@ package dev.trivet.mount;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.session.SessionListener;
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.errors.internal.Outage;
 import dev.trivet.mount.data.DataPath;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.SessionResponse;
@@ -13,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs the events of a mount's session, and passes on those that its data path depends on. */
-record SessionEvents(String volume, DataPath data) implements SessionListener {
+record SessionEvents(String volume, DataPath data, Outage outage) implements SessionListener {
   private static final Logger LOG = LoggerFactory.getLogger(SessionEvents.class);
 
   /** A shared mount makes these all the time, so only their failures show that it waits. */
@@ -22,9 +24,16 @@ record SessionEvents(String volume, DataPath data) implements SessionListener {
           SharedMountsGrpc.getFollowChangesMethod().getFullMethodName(),
           SharedMountsGrpc.getUpdateMountMethod().getFullMethodName());
 
+  SessionEvents(String volume, DataPath data) {
+    this(volume, data, new Outage());
+  }
+
   @Override
   public void renewed(SessionResponse response) {
     data.renewed(response.getLogIndex());
+    if (outage.ended()) {
+      LOG.info(getMarker("VolumeSession.renewed-again"), "volume {} is connected again", volume);
+    }
   }
 
   @Override
@@ -63,9 +72,12 @@ record SessionEvents(String volume, DataPath data) implements SessionListener {
 
   @Override
   public void renewalFailed(TrivetException error) {
+    if (!outage.failed(SessionRetries.isOutage(error.code()) ? "unavailable" : error.code())) {
+      return;
+    }
     LOG.warn(
         getMarker("VolumeSession.a-renewal-of-volume-failed"),
-        "a renewal of volume {} failed: {}",
+        "a renewal of volume {} failed: {}; retrying",
         volume,
         error.getMessage());
   }

@@ -28,6 +28,9 @@ public final class SnapshotDelivery {
   private long notBefore = System.nanoTime();
   private long pauseNanos = PAUSE_NANOS;
 
+  /** Whether the last attempt got no response. Further attempts of that kind are not logged. */
+  private boolean isUnreachable;
+
   public SnapshotDelivery(
       LogAppender appender, Supplier<Channel> channel, LogRetentionPin logRetentionPin) {
     this.appender = appender;
@@ -41,11 +44,13 @@ public final class SnapshotDelivery {
 
   /** Blocks until the snapshot has arrived or the transfer has failed. */
   public void deliver(SnapshotInfo snapshot) {
-    LOG.info(
-        getMarker("SnapshotDelivery.sends-the-snapshot-of"),
-        "{}: sends the snapshot of {}",
-        appender,
-        snapshot.getTermIndex());
+    if (!isUnreachable) {
+      LOG.info(
+          getMarker("SnapshotDelivery.sends-the-snapshot-of"),
+          "{}: sends the snapshot of {}",
+          appender,
+          snapshot.getTermIndex());
+    }
     FollowerInfo follower = appender.getFollower();
     SnapshotSender sender =
         new SnapshotSender(
@@ -62,6 +67,7 @@ public final class SnapshotDelivery {
           channel.get(),
           appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot));
       pauseNanos = PAUSE_NANOS;
+      isUnreachable = false;
       follower.setAttemptedToInstallSnapshot();
       follower.setSnapshotIndex(snapshot.getIndex());
       logRetentionPin.catchUp();
@@ -73,11 +79,14 @@ public final class SnapshotDelivery {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
-      LOG.warn(
-          getMarker("SnapshotDelivery.the-snapshot-has-not-arrived"),
-          "{}: the snapshot has not arrived: {}",
-          appender,
-          e.getMessage());
+      if (!isUnreachable || sender.isAnswered()) {
+        LOG.warn(
+            getMarker("SnapshotDelivery.the-snapshot-has-not-arrived"),
+            "{}: the snapshot has not arrived: {}",
+            appender,
+            e.getMessage());
+      }
+      isUnreachable = !sender.isAnswered();
       LOG.debug(
           getMarker("SnapshotDelivery.the-snapshot-has-not-arrived"),
           "{}: the snapshot has not arrived",

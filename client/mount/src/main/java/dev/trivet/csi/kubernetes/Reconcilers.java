@@ -2,6 +2,7 @@ package dev.trivet.csi.kubernetes;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.errors.internal.Outage;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -12,7 +13,6 @@ import org.slf4j.LoggerFactory;
 public final class Reconcilers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconcilers.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final int FAILURES_PER_WARNING = 60;
 
   private final List<Thread> threads;
   private volatile boolean isClosed;
@@ -36,16 +36,21 @@ public final class Reconcilers implements AutoCloseable {
   }
 
   private void run(Reconciler reconciler, BooleanSupplier mayRun) {
-    long failures = 0;
+    Outage outage = new Outage();
     try (reconciler) {
       while (!isClosed) {
         try {
           if (mayRun.getAsBoolean()) {
             reconciler.reconcile();
+            if (outage.ended()) {
+              LOG.info(
+                  getMarker("Reconcilers.recovered"),
+                  "{} works again",
+                  reconciler.getClass().getSimpleName());
+            }
           }
-          failures = 0;
         } catch (RuntimeException e) {
-          if (!isClosed && failures++ % FAILURES_PER_WARNING == 0) {
+          if (!isClosed && outage.failed(e.toString())) {
             LOG.warn(
                 getMarker("Reconcilers.failed"),
                 "{} failed and will retry: {}",

@@ -2,6 +2,7 @@ package dev.trivet.csi.kubernetes;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.errors.internal.Outage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,18 +56,25 @@ public final class WatchCache implements AutoCloseable {
   }
 
   private void run() {
+    Outage outage = new Outage();
     Duration backoff = MIN_BACKOFF;
     try {
       while (true) {
         try {
           follow();
+          if (outage.ended()) {
+            LOG.info(getMarker("WatchCache.recovered"), "the watch of {} works again", path);
+          }
           backoff = MIN_BACKOFF;
         } catch (RuntimeException e) {
           isCurrent = false;
           if (thread.isInterrupted()) {
             return;
           }
-          LOG.warn(getMarker("WatchCache.failed"), "failed to watch {}: {}", path, e.getMessage());
+          if (outage.failed(String.valueOf(e.getMessage()))) {
+            LOG.warn(
+                getMarker("WatchCache.failed"), "failed to watch {}: {}", path, e.getMessage());
+          }
           backoff = Duration.ofMillis(Math.min(2 * backoff.toMillis(), MAX_BACKOFF.toMillis()));
         }
         Thread.sleep(backoff);

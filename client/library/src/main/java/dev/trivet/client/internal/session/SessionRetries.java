@@ -85,7 +85,7 @@ public final class SessionRetries {
   }
 
   /** Whether the cluster as a whole is unavailable or overloaded. */
-  static boolean isOutage(ErrorCode code) {
+  public static boolean isOutage(ErrorCode code) {
     return code.isTransient() && code != ErrorCode.EXTENT_UNAVAILABLE;
   }
 
