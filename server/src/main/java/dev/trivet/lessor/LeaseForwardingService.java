@@ -1,6 +1,7 @@
 package dev.trivet.lessor;
 
-import dev.trivet.peer.PeerErrors;
+import static dev.trivet.peer.PeerErrors.reply;
+
 import dev.trivet.proto.peer.LeasesGrpc;
 import dev.trivet.proto.peer.RemainingRequest;
 import dev.trivet.proto.peer.RemainingResponse;
@@ -8,7 +9,6 @@ import dev.trivet.proto.peer.RenewLeasesRequest;
 import dev.trivet.proto.peer.RenewLeasesResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Serves the lease requests that followers forward to the leader. They are never forwarded again.
@@ -41,18 +41,5 @@ final class LeaseForwardingService extends LeasesGrpc.LeasesImplBase {
             .remainingHere(request.getId())
             .thenApply(millis -> RemainingResponse.newBuilder().setMillis(millis).build()),
         observer);
-  }
-
-  private static <T> void reply(CompletableFuture<T> answer, StreamObserver<T> observer) {
-    var _ =
-        answer.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                observer.onNext(value);
-                observer.onCompleted();
-              } else {
-                observer.onError(PeerErrors.toStatus(failure));
-              }
-            });
   }
 }

@@ -5,6 +5,8 @@ import dev.trivet.errors.TrivetException;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,20 @@ public final class PeerErrors {
   public static StatusRuntimeException toStatus(Throwable failure) {
     TrivetException known = known(failure);
     return status(known).asRuntimeException(trailers(known));
+  }
+
+  /** Completes a unary call with the result of a future, or with its encoded failure. */
+  public static <T> void reply(CompletableFuture<T> response, StreamObserver<T> observer) {
+    var _ =
+        response.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                observer.onNext(value);
+                observer.onCompleted();
+              } else {
+                observer.onError(toStatus(failure));
+              }
+            });
   }
 
   /** The exception that the other node threw; null for a transport failure. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.Ports;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
@@ -44,7 +43,7 @@ final class SecretTest {
 
   @TempDir Path folder = Path.of("");
   private final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
-  private final List<InitialMember> founders = founders();
+  private final List<InitialMember> founders = InitialMembers.threeOnFreePorts();
 
   @Test
   void nodesThatKnowTheSecretFoundAClusterAndOthersAreRefusedAtBothPorts() throws Exception {
@@ -167,21 +166,5 @@ final class SecretTest {
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
-  }
-
-  private static List<InitialMember> founders() {
-    List<Integer> ports = Ports.free(9);
-    List<InitialMember> founders = new ArrayList<>();
-    for (int i = 0; i < 3; i++) {
-      String host = "127.0.0.1:";
-      founders.add(
-          new InitialMember(
-              "n" + (i + 1),
-              new InitialMember.Addresses(
-                  host + ports.get(3 * i),
-                  host + ports.get(3 * i + 1),
-                  host + ports.get(3 * i + 2))));
-    }
-    return founders;
   }
 }

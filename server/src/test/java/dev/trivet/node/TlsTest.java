@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.trivet.Ports;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.foreign.TestCertificates;
 import dev.trivet.node.bootstrap.InitialMember;
@@ -49,7 +48,7 @@ final class TlsTest {
   private final TestCertificates authority;
   private final TestCertificates foreign;
   private final TestCertificates former;
-  private final List<InitialMember> founders = founders();
+  private final List<InitialMember> founders = InitialMembers.threeOnFreePorts();
   private final ConcurrentLinkedQueue<Node> nodes = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
 
@@ -274,21 +273,5 @@ final class TlsTest {
     } catch (IOException | InterruptedException e) {
       throw new IllegalStateException(e);
     }
-  }
-
-  private static List<InitialMember> founders() {
-    List<Integer> ports = Ports.free(9);
-    List<InitialMember> founders = new ArrayList<>();
-    for (int i = 0; i < 3; i++) {
-      String host = "127.0.0.1:";
-      founders.add(
-          new InitialMember(
-              "n" + (i + 1),
-              new InitialMember.Addresses(
-                  host + ports.get(3 * i),
-                  host + ports.get(3 * i + 1),
-                  host + ports.get(3 * i + 2))));
-    }
-    return founders;
   }
 }

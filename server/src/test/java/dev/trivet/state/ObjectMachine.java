@@ -29,7 +29,6 @@ import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Parts;
-import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
@@ -100,14 +99,7 @@ final class ObjectMachine implements AutoCloseable {
   }
 
   int count(Table table) {
-    try (ReadView view = store.view();
-        Cursor cursor = view.scan(table, new byte[0], null)) {
-      int count = 0;
-      while (cursor.next()) {
-        count++;
-      }
-      return count;
-    }
+    return RowCounts.count(store, table);
   }
 
   /** Frees unused parts as the leader does; returns the number of commands that it took. */

@@ -1,5 +1,6 @@
 package dev.trivet.state;
 
+import static dev.trivet.state.RowCounts.count;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.proto.blobs.Manifest;
@@ -11,7 +12,6 @@ import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -207,15 +207,5 @@ final class ObjectModelTest {
       throw new AssertionError("the model has no bucket " + bucket);
     }
     return objects;
-  }
-
-  private static int count(ReadView view, Table table) {
-    int count = 0;
-    try (Cursor cursor = view.scan(table, new byte[0], null)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
   }
 }

@@ -31,7 +31,6 @@ import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
-import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -343,13 +342,6 @@ final class SharedVolumeTest {
   }
 
   private int count(Table table) {
-    int count = 0;
-    try (ReadView view = store.view();
-        Cursor cursor = view.scan(table, new byte[0], null)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
+    return RowCounts.count(store, table);
   }
 }

@@ -36,7 +36,6 @@ import dev.trivet.state.volumes.SnapshotCommands;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.layers.SnapshotTable;
-import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;
@@ -407,14 +406,7 @@ final class SnapshotCommandsTest {
   }
 
   private int count(Table table) {
-    int count = 0;
-    try (ReadView view = store.view();
-        Cursor cursor = view.scan(table, new byte[0], null)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
+    return RowCounts.count(store, table);
   }
 
   private <T> T read(Function<Rows, T> query) {

@@ -24,7 +24,6 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.store.Cursor;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -369,14 +368,7 @@ final class VolumeCommandsTest {
   }
 
   private int count(Table table) {
-    int count = 0;
-    try (ReadView view = store().view();
-        Cursor cursor = view.scan(table, new byte[0], null)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
+    return RowCounts.count(store(), table);
   }
 
   private Store store() {

@@ -1,5 +1,6 @@
 package dev.trivet.state;
 
+import static dev.trivet.state.RowCounts.count;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -257,15 +258,5 @@ final class VolumeModelTest {
     assertThat(count(view, Table.SESSION)).as(at).isEqualTo(model.sessions.size());
     assertThat(count(view, Table.DUE)).as(at).isEqualTo(model.sessions.size());
     assertThat(count(view, Table.SWEEP)).as(at).isZero();
-  }
-
-  private static int count(ReadView view, Table table) {
-    int count = 0;
-    try (Cursor cursor = view.scan(table, new byte[0], null)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
   }
 }

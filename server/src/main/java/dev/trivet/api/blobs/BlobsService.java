@@ -4,7 +4,6 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
-import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.StreamLimit;
 import dev.trivet.api.space.SpaceGate;
@@ -34,13 +33,11 @@ import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.replicate.Committed;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /** Trivet's service Blobs. Every read is linearizable. */
 public final class BlobsService extends BlobsGrpc.BlobsImplBase {
@@ -74,7 +71,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       CreateBucketRequest request, StreamObserver<CreateBucketResponse> observer) {
     Calls.answer(
         observer,
-        propose(
+        gate.proposeForCall(
             Command.newBuilder()
                 .setCreateBucket(CreateBucket.newBuilder().setBucket(request.getBucket()))),
         committed -> {
@@ -88,7 +85,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       DeleteBucketRequest request, StreamObserver<DeleteBucketResponse> observer) {
     Calls.answer(
         observer,
-        propose(
+        gate.proposeForCall(
             Command.newBuilder()
                 .setDeleteBucket(DeleteBucket.newBuilder().setBucket(request.getBucket()))),
         committed -> {
@@ -121,7 +118,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       SetBucketOwner request, StreamObserver<SetBucketOwnerResponse> observer) {
     Calls.answer(
         observer,
-        propose(Command.newBuilder().setSetBucketOwner(request)),
+        gate.proposeForCall(Command.newBuilder().setSetBucketOwner(request)),
         committed -> {
           var _ = Calls.accepted(committed);
           return SetBucketOwnerResponse.getDefaultInstance();
@@ -173,7 +170,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
             .setPrecondition(request.getPrecondition());
     Calls.answer(
         observer,
-        propose(Command.newBuilder().setDeleteObject(delete)),
+        gate.proposeForCall(Command.newBuilder().setDeleteObject(delete)),
         committed -> {
           var _ = Calls.accepted(committed);
           return DeleteBlobResponse.getDefaultInstance();
@@ -217,13 +214,5 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       hasMore = next.more();
     }
     return page.setMore(hasMore).build();
-  }
-
-  private CompletableFuture<Committed> propose(Command.Builder command) {
-    try {
-      return gate.propose(RequestIds.numbered(command).build());
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package dev.trivet.api.space;
 
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.edge.RequestIds;
 import dev.trivet.proto.blobs.ObjectCommand;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Slice;
@@ -54,6 +55,15 @@ public final class SpaceGate {
               }
               return committed;
             });
+  }
+
+  /** As {@link #propose}, with the current call's request id. Every failure is in the future. */
+  public CompletableFuture<Committed> proposeForCall(Command.Builder command) {
+    try {
+      return propose(RequestIds.numbered(command).build());
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   private boolean fits(Command command) {

@@ -53,7 +53,6 @@ import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.replicate.Committed;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.Trash;
@@ -66,7 +65,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -366,7 +364,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     }
     Calls.answer(
         observer,
-        submit(command)
+        gate.proposeForCall(command)
             .thenCompose(
                 committed ->
                     UnfinishedFiles.finish(
@@ -420,20 +418,12 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     boolean reportsIndex = reportsIndex();
     Calls.answer(
         observer,
-        submit(command),
+        gate.proposeForCall(command),
         committed -> answer.apply(Calls.accepted(committed), reportsIndex ? committed.index() : 0));
   }
 
   private boolean reportsIndex() {
     return featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE;
-  }
-
-  private CompletableFuture<Committed> submit(Command.Builder command) {
-    try {
-      return gate.propose(RequestIds.numbered(command).build());
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {

@@ -39,8 +39,4 @@ public record Identity(
   public boolean isMember() {
     return !clusterId.isEmpty();
   }
-
-  boolean isFounded() {
-    return !founders.isEmpty();
-  }
 }

@@ -1,7 +1,8 @@
 package dev.trivet.replicate.server;
 
+import static dev.trivet.peer.PeerErrors.reply;
+
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.peer.PeerErrors;
 import dev.trivet.proto.peer.AppendFrame;
 import dev.trivet.proto.peer.ChangeMembersRequest;
 import dev.trivet.proto.peer.ChangeMembersResponse;
@@ -108,18 +109,5 @@ final class PeerService extends PeersGrpc.PeersImplBase {
             .changeMembersHere(request)
             .thenApply(_ -> ChangeMembersResponse.getDefaultInstance()),
         observer);
-  }
-
-  private static <T> void reply(CompletableFuture<T> answer, StreamObserver<T> observer) {
-    var _ =
-        answer.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                observer.onNext(value);
-                observer.onCompleted();
-              } else {
-                observer.onError(PeerErrors.toStatus(failure));
-              }
-            });
   }
 }

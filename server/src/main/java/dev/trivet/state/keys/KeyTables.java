@@ -49,10 +49,6 @@ final class KeyTables {
     return ByteBuffer.wrap(historyRow).getLong(historyRow.length - 8);
   }
 
-  static boolean isSameKey(byte[] historyRow, byte[] otherRow) {
-    return Arrays.equals(historyRow, 0, historyRow.length - 8, otherRow, 0, otherRow.length - 8);
-  }
-
   /** Versions sort by revision, then key. */
   static byte[] versionRow(long revision, byte[] key) {
     return ByteBuffer.allocate(8 + key.length).putLong(revision).put(key).array();
