@@ -51,10 +51,13 @@ final class AlertRulesIT {
   }
 
   private static List<String> matches(String name, String regex) throws IOException {
-    return Pattern.compile(regex)
-        .matcher(Files.readString(file(name)))
-        .results()
-        .map(match -> match.group(1))
-        .toList();
+    List<String> found =
+        Pattern.compile(regex)
+            .matcher(Files.readString(file(name)))
+            .results()
+            .map(match -> match.group(1))
+            .toList();
+    assertThat(found).as("matches of %s in %s", regex, name).isNotEmpty();
+    return found;
   }
 }
