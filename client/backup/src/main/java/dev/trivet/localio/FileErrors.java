@@ -15,6 +15,19 @@ import java.nio.file.NotDirectoryException;
 public final class FileErrors {
   private FileErrors() {}
 
+  /**
+   * Adds the file's name to an exception that has none. Java names a file if opening it fails, but
+   * not if a read or write does.
+   */
+  public static IOException naming(Object file, IOException e) {
+    if (e instanceof FileSystemException known && known.getFile() != null) {
+      return e;
+    }
+    IOException named = new FileSystemException(file.toString(), null, reason(e));
+    named.initCause(e);
+    return named;
+  }
+
   /** The cause, after the file's name if the exception has one. */
   public static String describe(IOException e) {
     return e instanceof FileSystemException known && known.getFile() != null

@@ -8,6 +8,7 @@ import com.google.protobuf.util.JsonFormat;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.monitor.NodeDiagnostics;
 import java.io.IOException;
@@ -132,7 +133,7 @@ public final class SupportBundle {
       }
     } catch (IOException e) {
       Files.deleteIfExists(file);
-      throw e;
+      throw FileErrors.naming(file, e);
     }
   }
 

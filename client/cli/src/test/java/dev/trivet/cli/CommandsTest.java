@@ -45,6 +45,20 @@ final class CommandsTest {
   }
 
   @Test
+  void aFailedReadNamesItsFile() {
+    // A directory can be opened, so the error comes from the first read.
+    String path = folder.toString();
+
+    assertThat(use.run("snapshot", "verify", path)).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
+    assertThat(use.run("blob", "presign", "bucket/key", "--secret-key-file", path)).isEqualTo(2);
+
+    assertThat(use.errors())
+        .filteredOn(line -> !line.startsWith("next: "))
+        .hasSize(2)
+        .allSatisfy(line -> assertThat(line).containsOnlyOnce(path + ": "));
+  }
+
+  @Test
   void aWrongUseAndAWrongSettingAreOneObjectForPrograms() throws IOException {
     Map<String, String> json = Map.of("TRIVET_OUTPUT", "json");
     Map<String, String> wrong = Map.of("TRIVET_OUTPUT", "yaml", "TRIVET_NOTHING", "1");

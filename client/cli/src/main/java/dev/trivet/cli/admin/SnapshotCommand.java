@@ -6,6 +6,7 @@ import dev.trivet.client.SnapshotFile;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.snapshot.SnapshotReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,6 +60,8 @@ public final class SnapshotCommand {
             "not included: blobs, volumes and S3 access keys; 'trivet backup create' saves everything");
       }
       return 0;
+    } catch (IOException e) {
+      throw FileErrors.naming(file, e);
     }
   }
 
@@ -70,8 +73,12 @@ public final class SnapshotCommand {
       @Mixin Output output,
       @Parameters(paramLabel = FILE, description = "The snapshot file.") Path file)
       throws IOException {
-    print(output, "intact", SnapshotFile.verify(file));
-    return 0;
+    try {
+      print(output, "intact", SnapshotFile.verify(file));
+      return 0;
+    } catch (IOException e) {
+      throw FileErrors.naming(file, e);
+    }
   }
 
   @Command(
@@ -93,6 +100,8 @@ public final class SnapshotCommand {
           "restored",
           client.snapshots().restore(file, every(REPORT_ROWS, "rows restored")));
       return 0;
+    } catch (IOException e) {
+      throw FileErrors.naming(file, e);
     }
   }
 

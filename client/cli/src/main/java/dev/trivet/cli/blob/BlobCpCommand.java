@@ -6,6 +6,7 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
@@ -57,6 +58,7 @@ final class BlobCpCommand implements Callable<Integer> {
 
   @Option(
       names = "--content-type",
+      paramLabel = "TYPE",
       defaultValue = "application/octet-stream",
       description = "Content type to store with the blob (default: ${DEFAULT-VALUE}).")
   private String contentType = "";
@@ -113,7 +115,11 @@ final class BlobCpCommand implements Callable<Integer> {
             .setContentType(contentType)
             .build();
     FileUpload upload = new FileUpload(client.blobs(), header, partBytes);
-    tell("stored " + target, isStandard ? upload.put(System.in) : put(upload, file));
+    try {
+      tell("stored " + target, isStandard ? upload.put(System.in) : put(upload, file));
+    } catch (IOException e) {
+      throw FileErrors.naming(isStandard ? "standard input" : file, e);
+    }
   }
 
   private String whyNoFile(Path file) {
@@ -170,6 +176,8 @@ final class BlobCpCommand implements Callable<Integer> {
       manifest =
           AtomicDownload.into(
               file, out -> client.blobs().get(blob.bucket(), blob.key(), progress.counting(out)));
+    } catch (IOException e) {
+      throw FileErrors.naming(file, e);
     }
     tell("wrote " + file, manifest);
   }
@@ -178,6 +186,8 @@ final class BlobCpCommand implements Callable<Integer> {
   static void toStandardOutput(TrivetClient client, ObjectName blob) throws IOException {
     try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
       client.blobs().get(blob, out);
+    } catch (IOException e) {
+      throw FileErrors.naming("standard output", e);
     }
   }
 

@@ -14,19 +14,21 @@ public final class S3KeyOptions {
   @Option(
       names = "--access-key-id",
       paramLabel = "ID",
-      description = "The access key. Default: the variable AWS_ACCESS_KEY_ID.")
+      description = "The S3 access key. Default: the variable AWS_ACCESS_KEY_ID.")
   private @Nullable String accessKeyId;
 
   @Option(
       names = "--secret-key-file",
       paramLabel = "FILE",
-      description = "A file with its secret key. Default: the variable AWS_SECRET_ACCESS_KEY.")
+      description = "A file with the S3 secret key. Default: the variable AWS_SECRET_ACCESS_KEY.")
   private @Nullable Path secretKeyFile;
 
   @Option(
       names = "--region",
+      paramLabel = "REGION",
       defaultValue = "us-east-1",
-      description = "The region to sign for (default: ${DEFAULT-VALUE}). Trivet accepts any.")
+      description =
+          "The S3 server's region (default: ${DEFAULT-VALUE}). If that server is Trivet, any region works.")
   private String region = "";
 
   /** An access key and the region to sign for. */
@@ -63,7 +65,7 @@ public final class S3KeyOptions {
       return Files.readString(file).replace("\uFEFF", "");
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "cannot read the secret key: " + FileErrors.describe(e), e);
+          "cannot read the secret key: " + file + ": " + FileErrors.reason(e), e);
     }
   }
 }

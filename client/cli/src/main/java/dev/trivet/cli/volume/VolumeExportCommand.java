@@ -9,6 +9,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.ArchiveSummary;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -65,6 +66,8 @@ final class VolumeExportCommand implements Callable<Integer> {
             output);
       }
       return 0;
+    } catch (IOException e) {
+      throw FileErrors.naming(file.equals("-") ? "standard output" : file, e);
     }
   }
 

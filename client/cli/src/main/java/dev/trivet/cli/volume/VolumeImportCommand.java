@@ -7,6 +7,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,6 +83,8 @@ final class VolumeImportCommand implements Callable<Integer> {
       throw e.code() == ErrorCode.VOLUME_EXISTS
           ? new CommandFailure(e, "choose another name, or remove the volume first")
           : e;
+    } catch (IOException e) {
+      throw FileErrors.naming(file.equals("-") ? "standard input" : file, e);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.cli.auth.internal;
 
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.FileErrors;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,7 +48,10 @@ public final class NewPassword {
       Console console = System.console();
       return console != null && console.isTerminal() ? prompt(console) : read(System.in);
     } catch (IOException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("cannot read the new password: " + e, e);
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot read the new password: %s: %s"
+              .formatted(file == null ? "standard input" : file, FileErrors.reason(e)),
+          e);
     }
   }
 
