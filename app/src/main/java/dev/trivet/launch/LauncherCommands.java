@@ -55,7 +55,10 @@ final class LauncherCommands {
       name = "chaos",
       customSynopsis = "trivet chaos [SUBCOMMAND] [OPTIONS]",
       description = "Inject faults into a test cluster and check its guarantees.",
-      footer = "Example: trivet chaos --help")
+      footer = {
+        "Its own help lists the options. See also docs/how-to/chaos-testing.md.",
+        "Example: trivet chaos --help"
+      })
   private static final class Chaos extends Placeholder {
     Chaos() {
       super("the trivet launcher of a checkout or distribution, as its first argument");

@@ -208,12 +208,14 @@ final class ServeCommand implements Callable<Integer> {
 
   @Option(
       names = "--log-format",
+      paramLabel = "FORMAT",
       defaultValue = "text",
       description = "Log format: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private LogOptions.Format logFormat = LogOptions.Format.text;
 
   @Option(
       names = "--log-level",
+      paramLabel = "LEVEL",
       defaultValue = "INFO",
       description = "Log level: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private Level logLevel = Level.INFO;

@@ -1,5 +1,7 @@
 package dev.trivet.launch;
 
+import dev.trivet.cli.internal.help.CommandGroup;
+import dev.trivet.cli.internal.help.OptionNames;
 import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,11 +42,18 @@ final class CliReference {
 
         Every command, with the same text as `trivet COMMAND --help`. See also [output and exit codes](scripting.md), [settings](settings.md) and
         [error codes](errors.md).
-
-        | Command | Purpose |
-        |---|---|
         """);
-    root.getSubcommands().values().stream().distinct().forEach(this::summary);
+    List<String> names =
+        root.getSubcommands().values().stream()
+            .map(CommandLine::getCommandName)
+            .distinct()
+            .toList();
+    for (CommandGroup group : CommandGroup.values()) {
+      page.append("\n| %s | |\n|---|---|\n".formatted(group.title()));
+      group
+          .select(names)
+          .forEach(name -> summary(Objects.requireNonNull(root.getSubcommands().get(name))));
+    }
     page.append(
         "\n## Shared options\n\nEvery command takes `--help` and `--config`, and most take `--output`.\n");
     table(get.options().stream().filter(option -> GLOBAL.contains(option.longestName())).toList());
@@ -82,7 +91,10 @@ final class CliReference {
         .forEach(arguments::add);
     table(arguments);
     List<String> notes = footer.stream().filter(line -> !line.startsWith(EXAMPLE)).toList();
-    if (!notes.isEmpty()) {
+    if (notes.stream().anyMatch(line -> line.contains("  "))) {
+      // Markdown would join aligned columns into one paragraph.
+      page.append("\n```text\n").append(String.join("\n", notes)).append("\n```\n");
+    } else if (!notes.isEmpty()) {
       page.append('\n').append(escape(String.join("\n", notes))).append('\n');
     }
     footer.stream()
@@ -122,7 +134,7 @@ final class CliReference {
       return "`" + argument.paramLabel() + "`";
     }
     String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
-    return "`" + String.join("`, `", option.names()) + value + "`";
+    return "`" + String.join("`, `", OptionNames.currentFirst(option)) + value + "`";
   }
 
   private static List<OptionSpec> connectionOptions(CommandSpec command) {

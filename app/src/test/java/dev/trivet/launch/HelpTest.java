@@ -62,6 +62,44 @@ final class HelpTest {
   }
 
   @Test
+  void commandsAreGroupedByTaskAndEachIsListedOnce() {
+    CommandLine root = Main.all();
+    String help = root.getUsageMessage();
+
+    assertThat(help)
+        .containsSubsequence(
+            "Install and run:\n  swarm ", "Volumes:\n  volume ", "Key-value store:\n  get ");
+    for (CommandLine command : root.getSubcommands().values()) {
+      assertThat(
+              help.lines().filter(line -> line.matches("  " + command.getCommandName() + "[ ,].*")))
+          .as(command.getCommandName())
+          .hasSize(1);
+    }
+  }
+
+  @Test
+  void noArgumentShowsTheNameOfAJavaField() {
+    List<String> unlabelled =
+        Commands.below(Main.all())
+            .flatMap(command -> command.getCommandSpec().args().stream())
+            .filter(argument -> !argument.hidden() && argument.arity().max() > 0)
+            .filter(argument -> argument.paramLabel().startsWith("<"))
+            .map(argument -> argument.command().qualifiedName() + " " + argument.paramLabel())
+            .toList();
+
+    assertThat(unlabelled).as("arguments without a paramLabel").isEmpty();
+  }
+
+  @Test
+  void anOptionsCurrentNameComesBeforeItsOldAlias() {
+    assertThat(String.join("", helpOf(Main.all())))
+        .contains(
+            "--data-dir, --data=DIR",
+            "--wait-healthy, --wait-whole=SECONDS",
+            "--keep-last, --keep=N");
+  }
+
+  @Test
   void theLaunchersCommandsAreListed() {
     assertThat(Main.all().getUsageMessage())
         .contains("\n  test ", "\n  chaos ", "\n  aot-cache, rehearse ");

@@ -117,7 +117,7 @@ public final class Cli {
         .setExpandAtFiles(false);
   }
 
-  /** Every subcommand, in the order of the help text. */
+  /** Every subcommand. {@code CommandGroup} decides where the help lists it. */
   private static List<Object> commands() {
     return List.of(
         new GetCommand(),
@@ -214,7 +214,7 @@ public final class Cli {
       name = "trivet",
       synopsisSubcommandLabel = "COMMAND",
       description =
-          "Replicated storage for Docker swarm: volumes, blobs and an etcd-compatible key-value store.",
+          "Replicated storage for containers: volumes, S3 objects and an etcd-compatible key-value store.",
       exitCodeOnInvalidInput = 2,
       footerHeading =
           "%nExit codes: 0 success, 1 failure, 2 usage, 3 not found or comparison false, 4 not applied,%n"

@@ -1,9 +1,15 @@
 package dev.trivet.cli;
 
+import com.google.common.base.Strings;
+import dev.trivet.cli.internal.help.CommandGroup;
+import dev.trivet.cli.internal.help.OptionNames;
 import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,6 +20,8 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class CommandHelp extends Help {
   static final int WIDTH = 100;
+  private static final int NAME_WIDTH = 13;
+  private static final int LONG_NAME_COLUMN = 3;
 
   CommandHelp(CommandSpec command, ColorScheme colors) {
     super(command, colors);
@@ -38,7 +46,53 @@ final class CommandHelp extends Help {
 
   @Override
   public String commandListHeading(Object... parameters) {
-    return subcommands().isEmpty() ? "" : createHeading("%nCommands:%n");
+    return subcommands().isEmpty() || isRoot() ? "" : createHeading("%nCommands:%n");
+  }
+
+  @Override
+  public String commandList() {
+    if (!isRoot()) {
+      return super.commandList();
+    }
+    Map<String, Help> byName = new LinkedHashMap<>();
+    subcommands().values().forEach(help -> byName.put(help.commandSpec().name(), help));
+    StringBuilder text = new StringBuilder();
+    for (CommandGroup group : CommandGroup.values()) {
+      Map<String, Help> members = new LinkedHashMap<>();
+      for (String name : group.select(byName.keySet())) {
+        Help help = Objects.requireNonNull(byName.get(name));
+        // picocli sizes the first column by the longest key, so padding aligns the groups.
+        members.put(
+            Strings.padEnd(help.commandNamesText(", ").plainString(), NAME_WIDTH, ' '), help);
+      }
+      if (!members.isEmpty()) {
+        text.append(createHeading("%n%s:%n", group.title())).append(commandList(members));
+      }
+    }
+    return text.toString();
+  }
+
+  private boolean isRoot() {
+    return commandSpec().parent() == null;
+  }
+
+  /** picocli would show the shortest of several long names first, which is often an old alias. */
+  @Override
+  public IOptionRenderer createDefaultOptionRenderer() {
+    IOptionRenderer standard = super.createDefaultOptionRenderer();
+    return (option, labels, colors) -> {
+      Ansi.Text[][] rows = standard.render(option, labels, colors);
+      List<String> names =
+          OptionNames.currentFirst(option).stream().filter(name -> name.startsWith("--")).toList();
+      if (names.size() > 1) {
+        rows[0][LONG_NAME_COLUMN] =
+            colors
+                .optionText(String.join(", ", names))
+                .concat(
+                    labels.renderParameterLabel(option, colors.ansi(), colors.optionParamStyles()));
+      }
+      return rows;
+    };
   }
 
   @Override

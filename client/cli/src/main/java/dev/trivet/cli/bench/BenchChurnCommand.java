@@ -27,36 +27,42 @@ final class BenchChurnCommand implements Callable<Integer> {
 
   @Option(
       names = "--objects",
+      paramLabel = "N",
       defaultValue = "5000",
       description = "Number of live objects (default: ${DEFAULT-VALUE}).")
   private int objects;
 
   @Option(
       names = "--value-size",
+      paramLabel = "BYTES",
       defaultValue = "1024",
       description = "Bytes per value (default: ${DEFAULT-VALUE}).")
   private int valueSize;
 
   @Option(
       names = "--writers",
+      paramLabel = "N",
       defaultValue = "32",
       description = "Maximum transactions in flight (default: ${DEFAULT-VALUE}).")
   private int writers;
 
   @Option(
       names = "--rate",
+      paramLabel = "N",
       defaultValue = "0",
       description = "Writes per second; 0 means unlimited (default: ${DEFAULT-VALUE}).")
   private int writesPerSecond;
 
   @Option(
       names = "--watchers",
+      paramLabel = "N",
       defaultValue = "3",
       description = "Number of watchers, each on all objects (default: ${DEFAULT-VALUE}).")
   private int watchers;
 
   @Option(
       names = "--lists-per-minute",
+      paramLabel = "N",
       defaultValue = "12",
       description = "Paginated lists of all objects per minute (default: ${DEFAULT-VALUE}).")
   private int listsPerMinute;

@@ -17,18 +17,21 @@ final class BenchGrowCommand implements Callable<Integer> {
 
   @Option(
       names = "--keys",
+      paramLabel = "N",
       defaultValue = "1000000",
       description = "Final number of keys (default: ${DEFAULT-VALUE}).")
   private int keys;
 
   @Option(
       names = "--writers",
+      paramLabel = "N",
       defaultValue = "256",
       description = "Requests in flight while loading (default: ${DEFAULT-VALUE}).")
   private int writers;
 
   @Option(
       names = "--puts-per-request",
+      paramLabel = "N",
       defaultValue = "1",
       description =
           "Puts per request while loading; more than one uses a transaction (default: ${DEFAULT-VALUE}).")
@@ -36,6 +39,7 @@ final class BenchGrowCommand implements Callable<Integer> {
 
   @Option(
       names = "--value-size",
+      paramLabel = "BYTES",
       defaultValue = "256",
       description = "Bytes per value (default: ${DEFAULT-VALUE}).")
   private int valueSize;

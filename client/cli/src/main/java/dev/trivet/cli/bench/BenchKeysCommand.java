@@ -16,24 +16,28 @@ final class BenchKeysCommand implements Callable<Integer> {
 
   @Option(
       names = "--op",
+      paramLabel = "OPERATION",
       defaultValue = "put",
       description = "Operation: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private KeyLoad.Op op = KeyLoad.Op.PUT;
 
   @Option(
       names = "--clients",
+      paramLabel = "N",
       defaultValue = "64",
       description = "Requests in flight (default: ${DEFAULT-VALUE}).")
   private int clients;
 
   @Option(
       names = "--value-size",
+      paramLabel = "BYTES",
       defaultValue = "256",
       description = "Bytes per value (default: ${DEFAULT-VALUE}).")
   private int valueSize;
 
   @Option(
       names = "--keys",
+      paramLabel = "N",
       defaultValue = "10000",
       description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
   private int keys;

@@ -16,12 +16,14 @@ final class BenchLeasesCommand implements Callable<Integer> {
 
   @Option(
       names = "--leases",
+      paramLabel = "N",
       defaultValue = "1000",
       description = "Number of leases (default: ${DEFAULT-VALUE}).")
   private int leases;
 
   @Option(
       names = "--rate",
+      paramLabel = "N",
       defaultValue = "0",
       description = "Renewals per second; 0 means unlimited (default: ${DEFAULT-VALUE}).")
   private int perSecond;

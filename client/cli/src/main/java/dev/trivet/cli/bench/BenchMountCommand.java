@@ -42,6 +42,7 @@ final class BenchMountCommand implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      paramLabel = "SECONDS",
       defaultValue = "6",
       converter = Seconds.Fractional.class,
       description =
@@ -50,12 +51,14 @@ final class BenchMountCommand implements Callable<Integer> {
 
   @Option(
       names = "--size",
+      paramLabel = "SIZE",
       defaultValue = "512MiB",
       description = "Of the large file (default: ${DEFAULT-VALUE}).")
   private String size = "";
 
   @Option(
       names = "--files",
+      paramLabel = "N",
       defaultValue = "2000",
       description = "In the tree or the large directory (default: ${DEFAULT-VALUE}).")
   private int files;

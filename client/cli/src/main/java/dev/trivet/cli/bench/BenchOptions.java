@@ -26,6 +26,7 @@ final class BenchOptions {
 
   @Option(
       names = "--seconds",
+      paramLabel = "SECONDS",
       converter = Seconds.Fractional.class,
       defaultValue = "10",
       description = "Duration of the measurement in seconds (default: ${DEFAULT-VALUE}).")
@@ -33,6 +34,7 @@ final class BenchOptions {
 
   @Option(
       names = "--warmup",
+      paramLabel = "SECONDS",
       converter = Seconds.Fractional.class,
       defaultValue = "5",
       description = "Warm-up time in seconds, not measured (default: ${DEFAULT-VALUE}).")
@@ -40,6 +42,7 @@ final class BenchOptions {
 
   @Option(
       names = "--connections",
+      paramLabel = "N",
       defaultValue = "1",
       description = "Connections per endpoint (default: ${DEFAULT-VALUE}).")
   private int connections;
@@ -51,6 +54,7 @@ final class BenchOptions {
 
   @Option(
       names = "--pids",
+      paramLabel = "PID",
       split = ",",
       description = "Local server processes whose CPU time and memory are reported.")
   private List<Long> pids = List.of();

@@ -42,6 +42,7 @@ final class BenchS3Command implements Callable<Integer> {
 
   @Option(
       names = "--op",
+      paramLabel = "OPERATION",
       split = ",",
       defaultValue = "put,get",
       description = "What to measure, in order (default: ${DEFAULT-VALUE}).")
@@ -49,30 +50,35 @@ final class BenchS3Command implements Callable<Integer> {
 
   @Option(
       names = "--bucket",
+      paramLabel = "BUCKET",
       defaultValue = "bench",
       description = "Created if it is missing (default: ${DEFAULT-VALUE}).")
   private String bucket = "";
 
   @Option(
       names = "--size",
+      paramLabel = "SIZE",
       defaultValue = "4KiB",
       description = "Of each object (default: ${DEFAULT-VALUE}).")
   private String size = "";
 
   @Option(
       names = "--clients",
+      paramLabel = "N",
       defaultValue = "16",
       description = "Connections, each with one request in flight (default: ${DEFAULT-VALUE}).")
   private int clients;
 
   @Option(
       names = "--objects",
+      paramLabel = "N",
       description =
           "The number of keys. Default: 1024, or what fits in 256 MiB, but one for each client.")
   private @Nullable Integer objects;
 
   @Option(
       names = "--seconds",
+      paramLabel = "SECONDS",
       converter = Seconds.Fractional.class,
       defaultValue = "10",
       description = "Measured time of each operation (default: ${DEFAULT-VALUE}).")
@@ -80,6 +86,7 @@ final class BenchS3Command implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
+      paramLabel = "SECONDS",
       converter = Seconds.Fractional.class,
       defaultValue = "5",
       description = "Unmeasured time before it (default: ${DEFAULT-VALUE}).")
@@ -87,6 +94,7 @@ final class BenchS3Command implements Callable<Integer> {
 
   @Option(
       names = "--pids",
+      paramLabel = "PID",
       split = ",",
       description = "Local server processes whose CPU time and memory to report.")
   private List<Long> pids = List.of();

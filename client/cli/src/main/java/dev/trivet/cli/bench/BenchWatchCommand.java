@@ -16,30 +16,35 @@ final class BenchWatchCommand implements Callable<Integer> {
 
   @Option(
       names = "--watchers",
+      paramLabel = "N",
       defaultValue = "1000",
       description = "Number of watchers (default: ${DEFAULT-VALUE}).")
   private int watchers;
 
   @Option(
       names = "--streams",
+      paramLabel = "N",
       defaultValue = "1",
       description = "Watch streams per connection (default: ${DEFAULT-VALUE}).")
   private int streams;
 
   @Option(
       names = "--puts-at-once",
+      paramLabel = "N",
       defaultValue = "1",
       description = "Puts in flight (default: ${DEFAULT-VALUE}).")
   private int putsAtOnce;
 
   @Option(
       names = "--rate",
+      paramLabel = "N",
       defaultValue = "0",
       description = "Puts per second; 0 means unlimited (default: ${DEFAULT-VALUE}).")
   private int putsPerSecond;
 
   @Option(
       names = "--value-size",
+      paramLabel = "BYTES",
       defaultValue = "256",
       description = "Bytes per value (default: ${DEFAULT-VALUE}).")
   private int valueSize;

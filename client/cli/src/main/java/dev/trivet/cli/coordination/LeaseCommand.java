@@ -88,6 +88,7 @@ public final class LeaseCommand {
       @Parameters(paramLabel = ID, description = "The lease.") String id,
       @Option(
               names = "--seconds",
+              paramLabel = "SECONDS",
               converter = Seconds.Whole.class,
               description = "Stop after this many seconds; 0 means never.")
           long seconds)

@@ -50,12 +50,16 @@ public final class GetCommand implements Callable<Integer> {
 
   @Option(
       names = "--limit",
+      paramLabel = "N",
       defaultValue = "1000",
       description =
           "Maximum number of keys; 0 reads all, in pages at one revision (default: ${DEFAULT-VALUE}).")
   private int limit;
 
-  @Option(names = "--rev", description = "Read at this revision; 0 means the current one.")
+  @Option(
+      names = "--rev",
+      paramLabel = "REVISION",
+      description = "Read at this revision; 0 means the current one.")
   private long revision;
 
   @Option(names = "--keys-only", description = "Print keys without their values.")
@@ -71,6 +75,7 @@ public final class GetCommand implements Callable<Integer> {
 
   @Option(
       names = "--sort-by",
+      paramLabel = "FIELD",
       defaultValue = "KEY",
       description = "Sort by: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private Target target = Target.KEY;

@@ -48,10 +48,16 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(names = "--prev-kv", description = "Also print the previous value.")
   private boolean isPreviousWanted;
 
-  @Option(names = "--rev", description = "Start at this revision; 0 means now.")
+  @Option(
+      names = "--rev",
+      paramLabel = "REVISION",
+      description = "Start at this revision; 0 means now.")
   private long revision;
 
-  @Option(names = "--count", description = "Exit after at least this many changes; 0 means never.")
+  @Option(
+      names = "--count",
+      paramLabel = "N",
+      description = "Exit after at least this many changes; 0 means never.")
   private long count;
 
   @Override

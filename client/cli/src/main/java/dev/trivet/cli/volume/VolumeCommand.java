@@ -53,6 +53,7 @@ public final class VolumeCommand {
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
       @Option(
               names = "--quota",
+              paramLabel = "SIZE",
               defaultValue = "0",
               description =
                   "Maximum total size of its files, such as 500m or 10g; 0 means no limit"
@@ -350,6 +351,7 @@ public final class VolumeCommand {
           String newName,
       @Option(
               names = "--id",
+              paramLabel = "ID",
               defaultValue = "0",
               description =
                   "Which volume of this name, see 'volume ls --trash' (default: the one removed last).")
