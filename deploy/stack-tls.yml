@@ -1,4 +1,4 @@
-# Adds certificates to stack.yml; all ports then require TLS. How to create them: docs/how-to/deploy-swarm.md
+# Adds certificates to stack.yml; all ports then require TLS. How to create them: docs/how-to/deploy-stack-files.md
 #   docker stack deploy -c deploy/stack.yml -c deploy/stack-tls.yml trivet
 version: "3.8"
 

@@ -1,4 +1,4 @@
-# Trivet's three nodes, one on each of three servers. How to use it: docs/how-to/deploy-swarm.md
+# Trivet's three nodes, one on each of three servers. How to use it: docs/how-to/deploy-stack-files.md
 #   head -c 32 /dev/urandom | base64 | docker secret create trivet-secret-1 -
 #   TRIVET_STACK_HOST_1=10.0.0.1 TRIVET_STACK_HOST_2=10.0.0.2 TRIVET_STACK_HOST_3=10.0.0.3 docker stack deploy -c deploy/stack.yml trivet
 # Label the servers trivet=1, 2 and 3: a node's data is local, so the node is pinned to its server. There are three services, not one
