@@ -50,7 +50,15 @@ final class CommandsTest {
     String path = folder.toString();
 
     assertThat(use.run("snapshot", "verify", path)).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
-    assertThat(use.run("blob", "presign", "bucket/key", "--secret-key-file", path)).isEqualTo(2);
+    assertThat(
+            use.run(
+                "blob",
+                "presign",
+                "bucket/key",
+                "--s3-endpoint=http://127.0.0.1:9000",
+                "--secret-key-file",
+                path))
+        .isEqualTo(2);
 
     assertThat(use.errors())
         .filteredOn(line -> !line.startsWith("next: "))
