@@ -55,7 +55,7 @@ require_programs() {
 }
 
 stop_lab() {
-  local code=$? service
+  local code=$? service server
   trap - EXIT
   if ((code != 0)); then
     timeout 20 "$here/swarm-lab" status || true
@@ -63,6 +63,7 @@ stop_lab() {
       ON_TIMEOUT=10 on "$manager" service ps --no-trunc "$service" 2>/dev/null | head -n 5 || true
       ON_TIMEOUT=10 on "$manager" service logs --tail 15 "$service" 2>&1 || true
     done
+    for server in $(seq "$LAB_NODES"); do ON_TIMEOUT=10 on "$server" logs --tail 15 trivet-volume-driver 2>&1 || true; done
   fi
   $cleanup || true
   [[ ${KEEP_LAB:-} == up ]] || timeout 120 "$here/swarm-lab" down ${KEEP_LAB:+--keep} || say "the lab is still up; run $here/swarm-lab down"

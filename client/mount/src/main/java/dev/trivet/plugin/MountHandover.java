@@ -3,6 +3,7 @@ package dev.trivet.plugin;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.plugin.keeper.KeeperClient;
 import java.time.Duration;
@@ -20,6 +21,8 @@ final class MountHandover {
 
   private final LiveMounts mounts;
   private final KeeperClient keeper;
+
+  @GuardedBy("this") private final HandoverRule rule = new HandoverRule();
 
   MountHandover(LiveMounts mounts, KeeperClient keeper) {
     this.mounts = mounts;
@@ -40,8 +43,8 @@ final class MountHandover {
   }
 
   /**
-   * Suspends all mounts for a successor that can reach the cluster. Those that cannot reach it from
-   * here are left out, because this driver's settings may be what is wrong.
+   * Suspends all mounts for a successor that can reach the cluster. {@link HandoverRule} says which
+   * may be left out.
    *
    * @throws dev.trivet.errors.TrivetException NOT_PERMITTED if a working mount would be lost; all
    *     mounts then continue
@@ -53,18 +56,13 @@ final class MountHandover {
       throw ErrorCode.NOT_PERMITTED.exception("volumes are mounted, and no keeper is running");
     }
     List<Attempt> attempts = pause(open);
-    if (attempts.stream().anyMatch(MountHandover::wouldBeLost)) {
+    if (!rule.allows(
+        attempts.stream().filter(each -> !each.isPaused()).map(Attempt::mount).toList())) {
       open.forEach(OpenMount::unpause);
       mounts.continueMounting();
       throw ErrorCode.NOT_PERMITTED.exception("a mount could not commit its changes in time");
     }
     suspend(attempts);
-  }
-
-  private static boolean wouldBeLost(Attempt attempt) {
-    return !attempt.isPaused()
-        && attempt.mount().isAlive()
-        && (attempt.mount().isLockedOut() || attempt.mount().isConnected());
   }
 
   private static List<Attempt> pause(List<OpenMount> open) {

@@ -6,7 +6,11 @@ import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Logins {
   private final @Nullable Path passwordFile;
+  private final AtomicInteger unanswered = new AtomicInteger();
   private volatile Login accepted;
   private volatile Login offered = Login.NOBODY;
 
@@ -64,14 +69,26 @@ public final class Logins {
 
   /** Each password as given precedes its trimmed form, because spaces may belong to it. */
   List<Login> candidates() {
-    return Stream.of(current(), offered, accepted)
-        .filter(Login::isSomebody)
-        .flatMap(login -> Stream.of(login, login.trimmed()))
-        .distinct()
-        .toList();
+    List<Login> all =
+        Stream.of(current(), offered, accepted)
+            .filter(Login::isSomebody)
+            .flatMap(login -> Stream.of(login, login.trimmed()))
+            .distinct()
+            .collect(Collectors.toCollection(ArrayList::new));
+    Collections.rotate(all, -unanswered.get());
+    return all;
+  }
+
+  /**
+   * Makes the next attempt begin with another candidate. On a busy node, the check of a wrong
+   * password can time out every time, and would keep the valid one from being tried.
+   */
+  void noteUnanswered() {
+    unanswered.incrementAndGet();
   }
 
   void accept(Login login) {
+    unanswered.set(0);
     accepted = login;
   }
 

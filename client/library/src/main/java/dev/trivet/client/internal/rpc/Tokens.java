@@ -181,6 +181,8 @@ public final class Tokens {
       synchronized (this) {
         refusedNanos = System.nanoTime();
       }
+    } else {
+      logins.noteUnanswered();
     }
     throw new CompletionException(error);
   }
