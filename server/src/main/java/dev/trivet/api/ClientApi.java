@@ -57,6 +57,7 @@ import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
+import dev.trivet.api.webhooks.WebhookDispatcher;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.peer.ClusterSecret;
@@ -98,6 +99,7 @@ public final class ClientApi implements AutoCloseable {
   private final Authentication authentication;
   private final SpaceMonitor space;
   private final Monitoring monitoring;
+  private final WebhookDispatcher webhooks;
   private final ObjectStore objects;
   private final Credentials accessKeys;
 
@@ -147,6 +149,7 @@ public final class ClientApi implements AutoCloseable {
       Authentication authentication,
       SpaceMonitor space,
       Monitoring monitoring,
+      WebhookDispatcher webhooks,
       ObjectStore objects,
       Credentials accessKeys,
       FrameRouter frames) {
@@ -155,6 +158,7 @@ public final class ClientApi implements AutoCloseable {
     this.objects = objects;
     this.space = space;
     this.monitoring = monitoring;
+    this.webhooks = webhooks;
     this.authentication = authentication;
     this.served = served;
     this.console = console;
@@ -255,6 +259,10 @@ public final class ClientApi implements AutoCloseable {
         new ObjectStore(
             unsigned, floors.store(), floors.extents(), space, floors.clock(), floors.access());
     AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
+    WebhookDispatcher webhooks =
+        new WebhookDispatcher(
+            floors.log(), floors.store(), floors.accessKeySecret(), admin::currentStatus);
+    monitoring.add(webhooks);
     FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
     new FramedReads(floors.log(), floors.store(), floors.extents())
         .register(frames, monitoring.requests());
@@ -269,6 +277,7 @@ public final class ClientApi implements AutoCloseable {
             maintenance,
             auth,
             monitoring.service(),
+            webhooks.service(patient, objects, authInterceptor),
             new BlobsService(log, objects, authInterceptor),
             new ObjectsService(log, objects, authInterceptor, floors.limits(), headers::complete),
             new TransfersService(log, objects, authInterceptor),
@@ -331,6 +340,7 @@ public final class ClientApi implements AutoCloseable {
     watches.start();
     monitoring.exportStatus(admin::currentStatus);
     monitoring.start();
+    webhooks.start();
     return new ClientApi(
         new Served(
                 services,
@@ -343,6 +353,7 @@ public final class ClientApi implements AutoCloseable {
         authentication,
         space,
         monitoring,
+        webhooks,
         objects,
         new StoredCredentials(unsigned, floors.store(), secretKeys),
         frames);
@@ -425,6 +436,7 @@ public final class ClientApi implements AutoCloseable {
   /** To be called after the port is closed. */
   @Override
   public void close() {
+    webhooks.close();
     watches.close();
     authentication.close();
     space.close();

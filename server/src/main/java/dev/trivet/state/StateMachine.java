@@ -27,6 +27,7 @@ import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.fencing.FencingRules;
 import dev.trivet.state.volumes.index.IndexUpdater;
+import dev.trivet.state.webhooks.WebhookCommands;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -190,6 +191,7 @@ public final class StateMachine {
   }
 
   private Outcome apply(EntryContext context, Command command) {
+    context.setUser(command.getAskedBy().getUser());
     int required = FeatureLevel.requiredBy(command);
     if (required > 0 && required > FeatureLevel.in(context.rows())) {
       return EntryContext.refuse(ErrorCode.UPGRADE_NOT_FINALIZED);
@@ -231,6 +233,7 @@ public final class StateMachine {
       case RECORD_DEAD_BYTES -> SliceMoves.recordDeadBytes(context, command.getRecordDeadBytes());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());
       case OBJECT -> ObjectDispatch.apply(context, access, command);
+      case WEBHOOK -> WebhookCommands.apply(context, command.getWebhook());
       case MAINTAIN_OBJECTS -> ObjectCommands.maintain(context, command.getMaintainObjects());
       case CREATE_BUCKET,
           DELETE_BUCKET,

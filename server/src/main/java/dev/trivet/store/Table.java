@@ -47,6 +47,10 @@ public enum Table {
   PART_SWEEP(54, "part-sweep", Kind.REPLICATED),
   /** Kind and bucket to a configuration such as lifecycle rules or a policy. */
   BUCKET_CONFIG(55, "bucket-config", Kind.REPLICATED),
+  /** Name to webhook. From feature level 7 on. */
+  WEBHOOK(126, "webhook", Kind.REPLICATED),
+  /** Webhook id and position to an undelivered bucket event. From feature level 7 on. */
+  EVENT_QUEUE(127, "event-queue", Kind.REPLICATED),
 
   /** Volume id to volume. */
   VOLUME(20, "volume", Kind.REPLICATED),

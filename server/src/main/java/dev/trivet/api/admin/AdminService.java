@@ -5,6 +5,7 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.health.ClusterVerdict;
 import dev.trivet.api.health.MappedConflicts;
+import dev.trivet.api.health.WebhookFindings;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
@@ -45,6 +46,7 @@ import dev.trivet.state.entry.Counter;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.webhooks.WebhookRows;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
@@ -131,14 +133,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder();
     ClusterVerdict.Alarms alarms;
     List<String> blocked;
-    List<Finding> conflicts;
+    List<Finding> others = new ArrayList<>();
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
               Counter.SPACE_ALARMS.in(view) > 0, Counter.CORRUPT_ALARMS.in(view) > 0);
       blocked = journals.volumes(view).stream().map(volume -> visibleName(view, volume)).toList();
-      conflicts =
-          MappedConflicts.findings(VolumeQueries.volumes(view), each -> visibleName(view, each));
+      others.addAll(
+          MappedConflicts.findings(VolumeQueries.volumes(view), each -> visibleName(view, each)));
+      others.addAll(WebhookFindings.of(WebhookRows.active(view), about.clock().millis()));
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
@@ -162,7 +165,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setFeatureLevel(featureLevel())
         .setSpace(space.space())
         .addAllMembers(members);
-    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked, conflicts)).build();
+    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked, others)).build();
   }
 
   private String visibleName(ReadView view, VolumeRecord volume) {

@@ -86,10 +86,15 @@ final class AuditedCalls {
     add(ALWAYS, "trivet.v1.StorageAccess", "Grant Revoke");
     add(NEVER, "trivet.accesskeys.v1.AccessKeys", "List");
     add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete Import");
+    add(NEVER, "trivet.webhooks.v1.Webhooks", "List GetEventRules");
+    add(ALWAYS, "trivet.webhooks.v1.Webhooks", "Set Remove Test Dismiss Skip SetEventRules");
     add(NEVER, "trivet.console.v1.Console", "GetOverview");
     add(ALWAYS, "trivet.console.v1.Console", "PresignUrl");
-    add(NEVER, "trivet.console.v1.BucketSettings", "GetBucket GetPolicy GetLifecycle");
-    add(ALWAYS, "trivet.console.v1.BucketSettings", "SetPolicy SetLifecycle");
+    add(
+        NEVER,
+        "trivet.console.v1.BucketSettings",
+        "GetBucket GetPolicy GetLifecycle GetEventRules");
+    add(ALWAYS, "trivet.console.v1.BucketSettings", "SetPolicy SetLifecycle SetEventRules");
     add(ALWAYS, "trivet.console.v1.BucketSettings", "SetVersioning SetQuota");
     add(NEVER, "trivet.monitor.v1.Monitor", "GetHistory GetEvents GetDiagnostics");
     add(NEVER, "trivet.volumes.v1.VolumeSnapshots", "List");

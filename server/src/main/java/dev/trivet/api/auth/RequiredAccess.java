@@ -50,6 +50,8 @@ enum RequiredAccess {
           Map.entry("trivet.sharing.v1.SharedMounts", USER),
           Map.entry("trivet.accesskeys.v1.AccessKeys", USER),
           Map.entry("trivet.accesskeys.v1.AccessKeys/Import", ROOT),
+          Map.entry("trivet.webhooks.v1.Webhooks/GetEventRules", USER),
+          Map.entry("trivet.webhooks.v1.Webhooks/SetEventRules", USER),
           Map.entry("trivet.v1.Admin/Status", USER),
           Map.entry("trivet.monitor.v1.Monitor", USER_OR_MORE),
           Map.entry("trivet.console.v1.Console/GetOverview", JUDGED),

@@ -11,6 +11,7 @@ import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.BucketPolicy;
 import dev.trivet.api.s3.policy.MalformedPolicyException;
 import dev.trivet.api.s3.policy.S3Action;
+import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.BucketConfig.Kind;
@@ -26,6 +27,7 @@ import dev.trivet.proto.console.BucketRequest;
 import dev.trivet.proto.console.BucketSettingsGrpc;
 import dev.trivet.proto.console.BucketVersioning;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.webhooks.BucketEventRules;
 import dev.trivet.state.auth.BucketAccess;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
@@ -151,6 +153,29 @@ public final class BucketSettingsService extends BucketSettingsGrpc.BucketSettin
 
   private static BucketLifecycle lifecycle(String bucket, List<LifecycleRule> rules) {
     return BucketLifecycle.newBuilder().setBucket(bucket).addAllRules(rules).build();
+  }
+
+  @Override
+  public void getEventRules(BucketRequest request, StreamObserver<BucketEventRules> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          try (ReadView view = objects.view()) {
+            var _ = authorize(view, request.getBucket(), S3Action.GET_BUCKET_NOTIFICATION);
+            return EventRules.read(view, request.getBucket());
+          }
+        });
+  }
+
+  @Override
+  public void setEventRules(BucketEventRules request, StreamObserver<BucketEventRules> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Requester requester = authorize(request.getBucket(), S3Action.PUT_BUCKET_NOTIFICATION);
+          return EventRules.replace(
+              objects.writer(requester), request.getBucket(), request.getRulesList());
+        });
   }
 
   @Override

@@ -38,6 +38,9 @@ public final class WebConsole {
           Map.entry("trivet.scrub.v1.Scrub", List.of("GetScrub", "StartScrub")),
           Map.entry(
               "trivet.volumes.v1.VolumeSnapshots", List.of("List", "Create", "Delete", "Rollback")),
+          Map.entry(
+              "trivet.webhooks.v1.Webhooks",
+              List.of("List", "Set", "Remove", "Test", "Dismiss", "Skip")),
           Map.entry("etcdserverpb.KV", List.of("Range", "Txn")),
           Map.entry("etcdserverpb.Watch", List.of("Watch")),
           Map.entry(
@@ -72,6 +75,8 @@ public final class WebConsole {
                   "SetPolicy",
                   "GetLifecycle",
                   "SetLifecycle",
+                  "GetEventRules",
+                  "SetEventRules",
                   "SetVersioning",
                   "SetQuota")),
           Map.entry(

@@ -8,6 +8,7 @@ import dev.trivet.api.s3.buckets.Acls;
 import dev.trivet.api.s3.buckets.BucketConfigs;
 import dev.trivet.api.s3.buckets.Buckets;
 import dev.trivet.api.s3.buckets.ListOperations;
+import dev.trivet.api.s3.buckets.Notifications;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.http.RequestTarget;
@@ -42,7 +43,7 @@ final class Routes {
   private static final Pattern UNIMPLEMENTED =
       Pattern.compile(
           "abac|accelerate|analytics|encryption|intelligent-tiering|inventory|logging"
-              + "|metadata(Configuration|InventoryTable|JournalTable|Table)|metrics|notification"
+              + "|metadata(Configuration|InventoryTable|JournalTable|Table)|metrics"
               + "|ownershipControls|publicAccessBlock|renameObject|replication|requestPayment"
               + "|restore|select|session|torrent|website");
 
@@ -88,6 +89,8 @@ final class Routes {
     bucket("GET", "tagging", plain("GetBucketTagging", BucketConfigs::getTagging));
     bucket("PUT", "tagging", admin("PutBucketTagging", BucketConfigs::putTagging));
     bucket("DELETE", "tagging", admin("DeleteBucketTagging", BucketConfigs::deleteTagging));
+    bucket("GET", "notification", plain("GetBucketNotification", Notifications::get));
+    bucket("PUT", "notification", admin("PutBucketNotification", Notifications::put));
     bucket("GET", "acl", plain("GetBucketAcl", Acls::get));
     bucket("PUT", "acl", admin("PutBucketAcl", Acls::put));
 

@@ -93,6 +93,7 @@ public final class Permissions {
           command.getObject().hasTransaction()
               ? judge(command.getObject().getTransaction().getKeys())
               : null;
+      case WEBHOOK -> command.getWebhook().hasProgress() ? null : rules.refuseRoot(asker);
       case UPDATE_VOLUME ->
           command.getUpdateVolume().hasOwner() ? rules.refuseRoot(asker) : rules.refuseUser(asker);
       case COMPACT,

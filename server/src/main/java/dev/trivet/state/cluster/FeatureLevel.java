@@ -2,6 +2,7 @@ package dev.trivet.state.cluster;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
@@ -59,6 +60,10 @@ public final class FeatureLevel {
   public static int requiredBy(Command command) {
     if (command.getObject().hasTransfer()
         || !command.getCreateAccessKey().getEncryptedSecret().isEmpty()) {
+      return LARGE_DATA;
+    }
+    if (command.hasWebhook()
+        || command.getObject().getConfigureBucket().getKind() == BucketConfig.Kind.NOTIFICATION) {
       return LARGE_DATA;
     }
     if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {

@@ -15,6 +15,8 @@ public enum Counter {
   COMPACTED_REVISION("compacted", 0),
   /** The last assigned object version. */
   OBJECT_VERSION("object-version", 0),
+  /** The last assigned webhook id. From feature level 7 on. */
+  WEBHOOK_ID("webhook-id", 0),
   /** The last assigned volume id. */
   VOLUME_ID("volume-id", 0),
   /** How many volumes there are. */

@@ -31,6 +31,7 @@ public final class EntryContext {
   private int changesAtSavepoint;
   private long toldBytes;
   private int toldReleases;
+  private String user = "";
 
   public EntryContext(Batch rows, LogPosition position, long stampedMillis) {
     this.rows = rows;
@@ -50,6 +51,15 @@ public final class EntryContext {
   /** The log's time, milliseconds since the epoch. */
   public long timeMillis() {
     return timeMillis;
+  }
+
+  /** The user who sent the command that is being applied; empty if there is none. */
+  public String user() {
+    return user;
+  }
+
+  public void setUser(String user) {
+    this.user = user;
   }
 
   public long get(Counter counter) {

@@ -128,6 +128,10 @@ public final class BucketCommands {
     }
     Lifecycle.requireValid(config.getRulesList());
     BucketRecord.Builder bucket = edit(context, command.getBucket());
+    if (kind == BucketConfig.Kind.NOTIFICATION) {
+      BucketEvents.requireWebhooks(context.rows(), command.getBucket(), config.getEventRulesList());
+      write(context, bucket.setHasEventRules(command.hasConfig()));
+    }
     byte[] key = ObjectRows.configKey(kind, command.getBucket());
     if (command.hasConfig()) {
       context.rows().put(Table.BUCKET_CONFIG, key, ObjectRows.encode(config));

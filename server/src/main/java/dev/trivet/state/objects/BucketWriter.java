@@ -12,6 +12,7 @@ import dev.trivet.proto.log.BucketRecordOrBuilder;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +31,17 @@ final class BucketWriter {
   private final BucketRecord before;
   private final BucketRecord.Builder bucket;
   private final String name;
+  private final BucketEvents events;
+  private final boolean isExpiry;
 
-  private BucketWriter(EntryContext context, BucketRecord bucket) {
+  private BucketWriter(EntryContext context, BucketRecord bucket, boolean isExpiry) {
     this.context = context;
     this.rows = context.rows();
     this.before = bucket;
     this.bucket = bucket.toBuilder();
     this.name = bucket.getName();
+    this.events = new BucketEvents(context, bucket);
+    this.isExpiry = isExpiry;
   }
 
   static BucketWriter open(EntryContext context, String name) {
@@ -44,7 +49,12 @@ final class BucketWriter {
     if (bucket == null) {
       throw ErrorCode.BUCKET_NOT_FOUND.exception();
     }
-    return new BucketWriter(context, bucket);
+    return new BucketWriter(context, bucket, false);
+  }
+
+  /** A writer whose deletions are reported as the work of lifecycle rules. */
+  static BucketWriter openForExpiry(EntryContext context, String name) {
+    return new BucketWriter(context, ObjectQueries.requireBucket(context.rows(), name), true);
   }
 
   /** The bucket as it was when the command began. */
@@ -61,12 +71,12 @@ final class BucketWriter {
   }
 
   /** Makes a manifest the key's latest version, and takes references to its bytes. */
-  Manifest add(String key, Manifest.Builder manifest, ByteString inline) {
-    return add(key, manifest, SmallObjects.inline(inline));
+  Manifest add(String key, Manifest.Builder manifest, ByteString inline, ObjectEvent event) {
+    return add(key, manifest, SmallObjects.inline(inline), event);
   }
 
   /** The same for an inline manifest whose bytes may be in a pack. */
-  Manifest add(String key, Manifest.Builder manifest, Slice inline) {
+  Manifest add(String key, Manifest.Builder manifest, Slice inline, ObjectEvent event) {
     boolean isVersioned = bucket.getVersioning() == Versioning.ENABLED;
     if (!manifest.getIsDeleteMarker()) {
       ObjectLocks.applyDefault(before, manifest, context.timeMillis());
@@ -100,6 +110,7 @@ final class BucketWriter {
     } else {
       putCurrent(key, stored);
     }
+    events.publish(event, key, stored);
     return stored;
   }
 
@@ -109,7 +120,11 @@ final class BucketWriter {
    */
   @Nullable Manifest delete(String key) {
     if (bucket.getVersioning() != Versioning.UNVERSIONED) {
-      return add(key, Manifest.newBuilder().setIsDeleteMarker(true), ByteString.EMPTY);
+      return add(
+          key,
+          Manifest.newBuilder().setIsDeleteMarker(true),
+          ByteString.EMPTY,
+          isExpiry ? ObjectEvent.EXPIRE_MARKER : ObjectEvent.DELETE_MARKER);
     }
     Manifest current = current(key);
     if (current != null) {
@@ -120,6 +135,7 @@ final class BucketWriter {
 
   /** Destroys a version. If it was the latest, the one before it takes its place. */
   void remove(String key, Manifest version) {
+    events.publish(isExpiry ? ObjectEvent.EXPIRE : ObjectEvent.DELETE, key, version);
     if (isCurrent(key, version)) {
       deleteCurrent(key, version);
     } else {
@@ -144,6 +160,12 @@ final class BucketWriter {
     } else {
       rows.put(Table.OBJECT_VERSION, versionKey(key, version), ObjectRows.encode(version));
     }
+  }
+
+  /** Reports that a version's tags were replaced or removed. */
+  void publishTags(String key, Manifest version) {
+    events.publish(
+        version.getTagsCount() > 0 ? ObjectEvent.PUT_TAGS : ObjectEvent.DELETE_TAGS, key, version);
   }
 
   void countUploads(long uploads, long bytes) {

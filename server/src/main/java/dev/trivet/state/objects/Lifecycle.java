@@ -151,7 +151,7 @@ public final class Lifecycle {
   public static void maintain(EntryContext context, MaintainObjects command) {
     if (ObjectQueries.bucket(context.rows(), command.getBucket()) != null) {
       Lifecycle rules = new Lifecycle(context.rows(), command.getBucket(), context.timeMillis());
-      BucketWriter writer = BucketWriter.open(context, command.getBucket());
+      BucketWriter writer = BucketWriter.openForExpiry(context, command.getBucket());
       for (ExpiryCandidate candidate : command.getCandidatesList()) {
         if (candidate.hasUploadId()) {
           rules.expireUpload(context, writer, candidate);

@@ -16,6 +16,7 @@ import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
@@ -96,7 +97,8 @@ public final class ObjectCommands {
           context, manifest.getExtentsList(), command.getUploadBeganMillis());
     }
     Manifest stored =
-        bucket.add(command.getKey(), manifest.toBuilder(), command.getInlineContent());
+        bucket.add(
+            command.getKey(), manifest.toBuilder(), command.getInlineContent(), ObjectEvent.PUT);
     bucket.save();
     return Outcome.newBuilder().setManifest(stored).build();
   }

@@ -23,6 +23,7 @@ import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Rows;
 import java.util.HexFormat;
 import java.util.List;
@@ -72,7 +73,8 @@ public final class ObjectWrites {
       }
       manifest.addExtents(piece.getExtent());
     }
-    Manifest stored = bucket.add(command.getKey(), manifest, content.getInline());
+    ObjectEvent event = command.getIsFormUpload() ? ObjectEvent.POST : ObjectEvent.PUT;
+    Manifest stored = bucket.add(command.getKey(), manifest, content.getInline(), event);
     bucket.save();
     return bucket.result().setManifest(stored).build();
   }
@@ -94,7 +96,8 @@ public final class ObjectWrites {
         source.getIsInline()
             ? SmallObjects.of(from.getBucket()).require(context.rows(), source)
             : Slice.getDefaultInstance();
-    Manifest stored = bucket.add(command.getKey(), copyOf(source, command), inline);
+    Manifest stored =
+        bucket.add(command.getKey(), copyOf(source, command), inline, ObjectEvent.COPY);
     bucket.save();
     boolean hasIds = sourceBucket.getVersioning() != Versioning.UNVERSIONED;
     return bucket
@@ -158,6 +161,9 @@ public final class ObjectWrites {
           old, wanted, context.timeMillis(), mayBypass && command.getBypassGovernance());
     }
     bucket.rewrite(name.getKey(), changed.build());
+    if (command.hasTags()) {
+      bucket.publishTags(name.getKey(), changed.build());
+    }
     return bucket.result().setManifest(changed).build();
   }
 

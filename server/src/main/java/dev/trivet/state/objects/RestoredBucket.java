@@ -139,8 +139,9 @@ public final class RestoredBucket {
     if (kind == null) {
       throw malformed();
     }
-    // A policy names its bucket in every statement.
-    if (kind != BucketConfig.Kind.POLICY || !isRenamed) {
+    // A policy names its bucket in every statement, and a copy must not send the original's events.
+    if (!isRenamed
+        || (kind != BucketConfig.Kind.POLICY && kind != BucketConfig.Kind.NOTIFICATION)) {
       rows.put(Table.BUCKET_CONFIG, ObjectRows.configKey(kind, name), ObjectRows.encode(config));
     }
   }
@@ -151,6 +152,7 @@ public final class RestoredBucket {
     BucketRecord bucket =
         saved.toBuilder()
             .setName(name)
+            .setHasEventRules(saved.getHasEventRules() && !isRenamed)
             .setPolicyVersion(hasPolicy ? number(saved.getPolicyVersion()) : 0)
             .build();
     rows.put(Table.BUCKET, ObjectRows.bucketKey(name), bucket.toByteArray());

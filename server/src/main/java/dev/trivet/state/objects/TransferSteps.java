@@ -11,7 +11,6 @@ import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.state.entry.EntryContext;
-import java.util.HexFormat;
 
 /** Applies a {@link TransferStep}. On an exception the caller must roll back. */
 public final class TransferSteps {
@@ -61,9 +60,6 @@ public final class TransferSteps {
     if (!step.getSha256().isEmpty()) {
       version.setSha256(step.getSha256());
     }
-    if (!step.getMd5().isEmpty()) {
-      version.setEtag(HexFormat.of().formatHex(step.getMd5().toByteArray()));
-    }
     if (step.hasSource()) {
       version.setImportedFrom(step.getSource());
       version.setModifiedMillis(
@@ -82,7 +78,7 @@ public final class TransferSteps {
       return ObjectWrites.put(context, step.getPut()).getManifest();
     }
     if (step.hasCompleteUpload()) {
-      return Uploads.complete(context, step.getCompleteUpload()).getManifest();
+      return Uploads.complete(context, step.getCompleteUpload(), step.getMd5()).getManifest();
     }
     BucketWriter bucket = BucketWriter.open(context, step.getDeleteMarker().getBucket());
     require(

@@ -16,6 +16,7 @@ import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.ArrayList;
@@ -135,6 +136,11 @@ public final class Uploads {
   }
 
   public static ObjectResult complete(EntryContext context, CompleteUpload command) {
+    return complete(context, command, ByteString.EMPTY);
+  }
+
+  /** Completes an upload. The MD5 of the whole content becomes its ETag, unless that is empty. */
+  static ObjectResult complete(EntryContext context, CompleteUpload command, ByteString md5) {
     UploadName name = command.getUpload();
     BucketWriter bucket = BucketWriter.open(context, name.getBucket());
     Manifest current = bucket.current(name.getKey());
@@ -147,7 +153,8 @@ public final class Uploads {
 
     Manifest.Builder manifest =
         ObjectWrites.manifestOf(upload.getAttributes())
-            .setEtag(Checksums.etag(parts))
+            .setEtag(
+                md5.isEmpty() ? Checksums.etag(parts) : HexFormat.of().formatHex(md5.toByteArray()))
             .setPartsId(id(upload))
             .setPartCount(parts.size())
             .setSizeBytes(Parts.complete(context.rows(), id(upload), parts));
@@ -156,7 +163,8 @@ public final class Uploads {
     }
     requireExpected(command, manifest, parts);
     remove(context, bucket, upload);
-    Manifest stored = bucket.add(name.getKey(), manifest, ByteString.EMPTY);
+    Manifest stored =
+        bucket.add(name.getKey(), manifest, ByteString.EMPTY, ObjectEvent.COMPLETE_UPLOAD);
     bucket.save();
     return bucket.result().setManifest(stored).build();
   }

@@ -54,7 +54,7 @@ public final class ImportedConfigs {
             lifecycle(
                 XmlElement.parse(bytes, "LifecycleConfiguration", "BucketLifecycleConfiguration"),
                 omitted);
-        case PUBLIC_ACCESS_BLOCK, KIND_UNSPECIFIED, UNRECOGNIZED ->
+        case PUBLIC_ACCESS_BLOCK, NOTIFICATION, KIND_UNSPECIFIED, UNRECOGNIZED ->
             throw ErrorCode.INVALID_ARGUMENT.exception(
                 "a configuration of kind " + kind + " cannot be imported");
       };

@@ -70,6 +70,7 @@ public final class Puts {
             .setBucket(call.bucket())
             .setKey(call.key())
             .setAttributes(attributes)
+            .setIsFormUpload(call.exchange().method().equals("POST"))
             .setConditions(Preconditions.of(call.headers()))
             .build();
     Requester requester;
