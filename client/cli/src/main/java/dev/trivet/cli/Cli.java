@@ -29,6 +29,7 @@ import dev.trivet.cli.volume.MountCommand;
 import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
 import dev.trivet.cli.volume.VolumePluginCommand;
+import dev.trivet.cli.webhooks.WebhooksCommand;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.settings.ArgumentFiles;
 import dev.trivet.settings.Settings;
@@ -138,6 +139,7 @@ public final class Cli {
         new SnapshotCommand(),
         new ClusterCommand(),
         new ScrubCommand(),
+        new WebhooksCommand(),
         new UserCommand(),
         new AccessKeyCommand(),
         new RoleCommand(),

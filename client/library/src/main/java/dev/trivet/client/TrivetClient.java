@@ -21,6 +21,7 @@ import dev.trivet.client.internal.rpc.Tokens;
 import dev.trivet.client.internal.tls.CertificateFiles;
 import dev.trivet.client.internal.tls.ClientCertificates;
 import dev.trivet.client.internal.tls.ReloadingContext;
+import dev.trivet.client.internal.webhooks.WebhookCalls;
 import dev.trivet.client.scrub.Scrubs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.locks.Election;
@@ -69,6 +70,7 @@ public final class TrivetClient implements AutoCloseable {
   private final Volumes volumes;
   private final Cluster cluster;
   private final Scrubs scrubs;
+  private final WebhookCalls webhooks;
   private final Access access;
   private final ReplicatedSettings settings;
 
@@ -115,6 +117,7 @@ public final class TrivetClient implements AutoCloseable {
     this.volumes = new Volumes(clientContext, deadline);
     this.cluster = new Cluster(clientContext, deadline);
     this.scrubs = new Scrubs(new Attempts(clientContext, deadline));
+    this.webhooks = new WebhookCalls(clientContext, deadline);
     this.access = new Access(clientContext, deadline);
     this.settings = new ReplicatedSettings(clientContext, deadline);
   }
@@ -357,6 +360,11 @@ public final class TrivetClient implements AutoCloseable {
   /** Returns the API to check everything that the nodes store. */
   public Scrubs scrubs() {
     return scrubs;
+  }
+
+  /** Not for applications: the calls behind the commands for webhooks and bucket events. */
+  public WebhookCalls webhooks() {
+    return webhooks;
   }
 
   /** Returns the API for cluster status and membership. */

@@ -19,6 +19,7 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       BlobUpdateCommand.AsBucketUpdate.class,
       BucketRmCommand.class,
+      BucketEventsCommand.class,
       BucketImportCommand.class
     })
 public final class BucketCommand {

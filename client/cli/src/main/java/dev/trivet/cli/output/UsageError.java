@@ -35,9 +35,17 @@ record UsageError(String message, String nextStep) {
     CommandSpec command = error.getCommandLine().getCommandSpec();
     if (error instanceof UnmatchedArgumentException unmatched
         && !unmatched.getUnmatched().isEmpty()) {
-      return unmatched(command, unmatched);
+      return unmatched(command, unmatched).withoutSecrets(command);
     }
-    return new UsageError(describe(command, error, arguments), help(command));
+    return new UsageError(describe(command, error, arguments), help(command))
+        .withoutSecrets(command);
+  }
+
+  /** A webhook's URL is a secret even where it was given in the wrong place. */
+  private UsageError withoutSecrets(CommandSpec command) {
+    return command.qualifiedName().startsWith("trivet webhook")
+        ? new UsageError(message.replaceAll("://[^\\s']+", "://..."), nextStep)
+        : this;
   }
 
   private static String describe(

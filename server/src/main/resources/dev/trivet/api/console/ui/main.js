@@ -21,6 +21,7 @@ import { RolesPage } from "./pages/roles.js";
 import { UsersPage } from "./pages/users.js";
 import { VolumePage } from "./pages/volume.js";
 import { VolumesPage } from "./pages/volumes.js";
+import { WebhooksPage } from "./pages/webhooks.js";
 
 /** By route: the page, and the navigation entry that it belongs to. */
 const PAGES = new Map([
@@ -37,6 +38,7 @@ const PAGES = new Map([
   ["roles", [RolesPage, "roles"]],
   ["access-keys", [AccessKeysPage, "access-keys"]],
   ["maintenance", [MaintenancePage, "maintenance"]],
+  ["webhooks", [WebhooksPage, "webhooks"]],
   ["audit", [AuditPage, "audit"]],
 ]);
 

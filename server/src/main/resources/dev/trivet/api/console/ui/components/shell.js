@@ -18,6 +18,7 @@ const SECTIONS = [
   { page: "roles", label: "Roles", icon: "shield", isForAdmins: true },
   { page: "access-keys", label: "Access keys", icon: "key" },
   { page: "maintenance", label: "Backups and scrub", icon: "archive", isForAdmins: true },
+  { page: "webhooks", label: "Webhooks", icon: "bell", isForAdmins: true },
   { page: "audit", label: "Audit log", icon: "history", isForAdmins: true },
 ];
 

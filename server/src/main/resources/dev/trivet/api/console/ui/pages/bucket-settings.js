@@ -1,4 +1,4 @@
-// A bucket's usage, versioning, quota, lifecycle rules and policy.
+// A bucket's usage, versioning, quota, lifecycle rules, policy and events.
 import { h } from "preact";
 import { Button, Card, Facts, Muted, Name, PageHeader, Time } from "../components/basics.js";
 import { showForm } from "../components/dialog.js";
@@ -8,6 +8,7 @@ import { call } from "../lib/api.js";
 import { visible } from "../lib/bytes.js";
 import { count, parseSize, plural, size } from "../lib/format.js";
 import { useLoad } from "../lib/load.js";
+import { EventRules } from "./bucket-events.js";
 import { BucketUsage, storedBytes, trailTo, useBucket } from "./bucket-parts.js";
 import { Lifecycle } from "./lifecycle.js";
 
@@ -46,6 +47,7 @@ export function BucketSettingsPage({ params: { name = "" }, overview }) {
     bucket && [
       h(Lifecycle, { bucket: name, mayAdminister }),
       h(Policy, { bucket: name, mayAdminister }),
+      h(EventRules, { bucket: name, mayAdminister }),
     ],
   ];
 }
