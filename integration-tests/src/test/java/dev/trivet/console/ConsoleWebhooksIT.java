@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Webhooks and a bucket's event rules in a browser, with TLS and authentication. */
-@Tag("system")
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ConsoleWebhooksIT {
   private static final String MARKUP = "<img src=x>";
