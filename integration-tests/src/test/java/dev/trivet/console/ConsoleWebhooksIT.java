@@ -90,7 +90,7 @@ final class ConsoleWebhooksIT {
     user.submit("Save");
     user.open("bucket-settings?name=photos");
     user.click("Add event rule");
-    user.fill("Prefix", MARKUP);
+    user.fill("Key prefix", MARKUP);
     user.check("Removed");
     user.checksLayout("event-rule-form");
     user.submit("Save");

@@ -88,8 +88,8 @@ function addRule(bucket, webhooks) {
         legend: "Applies to",
         hint: "Leave both empty for the whole bucket.",
         fields: [
-          { name: "prefix", label: "Prefix" },
-          { name: "suffix", label: "Suffix" },
+          { name: "prefix", label: "Key prefix" },
+          { name: "suffix", label: "Key suffix" },
         ],
       },
       {

@@ -175,7 +175,7 @@ function stateOf(webhook) {
   return [
     h(
       "div",
-      { class: "state" },
+      { class: "webhook-state" },
       h(Badge, { tone: error ? "critical" : "ok" }, error ? "Failing" : "No errors"),
       queuedEvents > 0 && h(Badge, null, `${count(queuedEvents)} queued`),
       droppedEvents > 0 && h(Badge, { tone: "warning" }, `${count(droppedEvents)} dropped`),
@@ -190,7 +190,7 @@ function stateOf(webhook) {
       ),
     h(
       "div",
-      { class: "state" },
+      { class: "webhook-state" },
       error && queuedEvents > 0 && h(Button, { label: "Skip event", onClick: () => skip(webhook) }),
       droppedEvents > 0 && h(Button, { label: "Dismiss", onClick: () => dismiss(webhook) }),
     ),
