@@ -13,7 +13,7 @@ public enum CommandGroup {
   VOLUMES("Volumes", "volume", "mount", "umount"),
   OBJECTS("Buckets and objects", "bucket", "blob"),
   BACKUPS("Backups", "backup"),
-  OPERATE("Operate a cluster", "cluster", "doctor", "scrub"),
+  OPERATE("Operate a cluster", "cluster", "doctor", "scrub", "webhook"),
   ACCESS("Users and access", "user", "role", "access-key", "auth"),
   KEYS(
       "Key-value store",
