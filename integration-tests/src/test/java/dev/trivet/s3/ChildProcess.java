@@ -44,10 +44,15 @@ final class ChildProcess {
 
   /** Returns all that the program printed. Fails the test if its exit code is not 0. */
   static String run(ProcessBuilder program, Path log) throws IOException, InterruptedException {
+    return run(program, log, TIMEOUT_MINUTES);
+  }
+
+  static String run(ProcessBuilder program, Path log, long timeoutMinutes)
+      throws IOException, InterruptedException {
     Process process = program.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       process.getOutputStream().close();
-      boolean hasEnded = process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES);
+      boolean hasEnded = process.waitFor(timeoutMinutes, TimeUnit.MINUTES);
       String output = new String(Files.readAllBytes(log), UTF_8);
       String tail = output.substring(Math.max(0, output.length() - SHOWN_CHARS));
       assertThat(hasEnded).as("ended in time:%n%s", tail).isTrue();

@@ -94,6 +94,18 @@ final class MinioImportIT {
             .contains(" 0 differences")
             .doesNotContain("could not be checked");
       }
+
+      node.client.blobs().createBucket("by-rclone");
+      start = System.nanoTime();
+      rclone(
+          "copy",
+          "--transfers=8",
+          "--metadata",
+          remote(url) + "many",
+          remote(node.url) + "by-rclone");
+      System.out.printf(
+          "rclone copied %d current versions in %d ms%n",
+          OBJECTS, (System.nanoTime() - start) / 1_000_000);
     }
   }
 
@@ -152,21 +164,21 @@ final class MinioImportIT {
 
   private String rcloneCheck(InProcessNode node, String bucket)
       throws IOException, InterruptedException {
+    return rclone("check", remote(url) + bucket, remote(node.url) + bucket);
+  }
+
+  private String rclone(String... arguments) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of(arguments));
+    command.addFirst(ForeignProgram.RCLONE.require().toString());
     AccessKey key =
         AccessKey.newBuilder()
             .setAccessKeyId(InProcessNode.KEY_ID)
             .setSecretAccessKey(InProcessNode.SECRET)
             .build();
     return ChildProcess.run(
-        ChildProcess.s3Client(
-            directory,
-            url,
-            key,
-            ForeignProgram.RCLONE.require().toString(),
-            "check",
-            remote(url) + bucket,
-            remote(node.url) + bucket),
-        directory.resolve("rclone.log"));
+        ChildProcess.s3Client(directory, url, key, command.toArray(String[]::new)),
+        directory.resolve("rclone.log"),
+        60);
   }
 
   private static String remote(String endpoint) {

@@ -194,7 +194,8 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
             UpdateBucket.newBuilder().setBucket(target.name()).setObjectLock(lock).build());
   }
 
+  /** Comments do not count: MinIO responds with an example of a logging rule in one. */
   private static boolean has(String document, String pattern) {
-    return Pattern.compile(pattern).matcher(document).find();
+    return Pattern.compile(pattern).matcher(document.replaceAll("(?s)<!--.*?-->", "")).find();
   }
 }
