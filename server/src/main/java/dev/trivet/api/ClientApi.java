@@ -14,6 +14,7 @@ import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.StorageAccessService;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.backup.BackupsService;
+import dev.trivet.api.backup.StandbyService;
 import dev.trivet.api.blobs.BlobsService;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.ObjectsService;
@@ -301,6 +302,8 @@ public final class ClientApi implements AutoCloseable {
                 authInterceptor,
                 about(floors),
                 new PortableKeys(secretKeys)),
+            new StandbyService(
+                patient, floors.store(), space, new PortableKeys(secretKeys), floors.wallClock()),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), authInterceptor),
             new AccessKeysService(patient, floors.store(), secretKeys, authInterceptor),

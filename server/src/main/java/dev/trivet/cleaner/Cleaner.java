@@ -8,6 +8,7 @@ import dev.trivet.extents.placement.Room;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -128,7 +129,7 @@ public final class Cleaner {
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {
-      if (FeatureLevel.in(view) < FeatureLevel.EXTENDED_STORAGE) {
+      if (FeatureLevel.in(view) < FeatureLevel.EXTENDED_STORAGE || StandbyState.isActive(view)) {
         return null;
       }
       job = schedule.next(view, now, isShortOfSpace);

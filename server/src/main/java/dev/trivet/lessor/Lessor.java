@@ -18,6 +18,7 @@ import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.leases.LeaseQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.BindableService;
@@ -283,8 +284,8 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     if (!unsettled.isEmpty() && !propose(known, leadership.term(), unsettled)) {
       return;
     }
-    if (isAMemberCorrupt()) {
-      // Keys must not change during a CORRUPT alarm, and an expiry deletes the lease's keys.
+    if (areKeysReadOnly()) {
+      // An expiry deletes the lease's keys.
       return;
     }
     long askedMillis = clock.millis();
@@ -297,9 +298,9 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     } while (!overdue.isEmpty() && propose(known, leadership.term(), overdue));
   }
 
-  private boolean isAMemberCorrupt() {
+  private boolean areKeysReadOnly() {
     try (ReadView view = store.view()) {
-      return Counter.CORRUPT_ALARMS.in(view) > 0;
+      return Counter.CORRUPT_ALARMS.in(view) > 0 || StandbyState.isActive(view);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.keys.KeyQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -82,11 +83,11 @@ final class AutoCompaction implements AutoCloseable {
   void round(long nowMillis) throws InterruptedException, ExecutionException, TimeoutException {
     long revision;
     long compacted;
-    boolean isCorrupt;
+    boolean isReadOnly;
     try (ReadView view = store.view()) {
       revision = Counter.REVISION.in(view);
       compacted = Counter.COMPACTED_REVISION.in(view);
-      isCorrupt = Counter.CORRUPT_ALARMS.in(view) > 0;
+      isReadOnly = Counter.CORRUPT_ALARMS.in(view) > 0 || StandbyState.isActive(view);
     }
     historyRevisions = Math.max(0, revision - compacted);
     historyBytes = KeyQueries.historyBytes(store, compacted);
@@ -94,7 +95,7 @@ final class AutoCompaction implements AutoCloseable {
     // Revision 1 is the empty store, which has no history. Apply would reject the other cases.
     if (dueRevision > Math.max(1, compacted)
         && dueRevision <= revision
-        && !isCorrupt
+        && !isReadOnly
         && log.leadership().isSelf()) {
       compact();
     }

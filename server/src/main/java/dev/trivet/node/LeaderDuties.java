@@ -17,6 +17,8 @@ import dev.trivet.state.keys.KeyQueries;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.ObjectCommands;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.store.Cursor;
@@ -113,7 +115,7 @@ final class LeaderDuties implements AutoCloseable {
       hasOldGarbage =
           isFirstGarbageOlderThan(
               view, Math.min(now - GARBAGE_KEPT_MILLIS, BackupRuns.heldSinceMillis(view)));
-      objectWork = lifecycle.step(view, now);
+      objectWork = StandbyState.isActive(view) ? null : lifecycle.step(view, now);
     }
     clock.catchUp(logTime);
     if (!hasTaken) {
@@ -154,8 +156,10 @@ final class LeaderDuties implements AutoCloseable {
   }
 
   private static boolean hasBacklog(ReadView view) {
-    return KeyQueries.hasCompactionBacklog(view)
-        || VolumeQueries.hasSweepBacklog(view)
+    boolean hasDeletions =
+        KeyQueries.hasCompactionBacklog(view) || VolumeQueries.hasSweepBacklog(view);
+    return (hasDeletions && !StandbyState.isActive(view))
+        || StandbyWork.hasBacklog(view)
         || IndexBackfill.hasBacklog(view);
   }
 

@@ -12,6 +12,8 @@ import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.keys.Compaction;
 import dev.trivet.state.leases.DueTable;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.SnapshotSchedules;
 import dev.trivet.state.volumes.Sweep;
@@ -58,8 +60,12 @@ final class ExpiryCommands {
       BackupRuns.expire(context);
       RestoreCleanup.step(context);
     }
-    Compaction.step(context);
-    Sweep.step(context, command.getLimit());
+    StandbyWork.step(context, command.getLimit());
+    // A standby's rows stay those of its backup, unfinished work included.
+    if (!StandbyState.isActive(context.rows())) {
+      Compaction.step(context);
+      Sweep.step(context, command.getLimit());
+    }
     return done();
   }
 

@@ -23,6 +23,9 @@ import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.requests.DeduplicationTable;
 import dev.trivet.state.snapshots.RestoreCommands;
+import dev.trivet.state.standby.StandbyGuard;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbySteps;
 import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.fencing.FencingRules;
@@ -31,12 +34,14 @@ import dev.trivet.state.webhooks.WebhookCommands;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Applies log entries to the store.
@@ -66,6 +71,7 @@ public final class StateMachine {
   /** Set by the apply thread once an entry is committed to the store. */
   private volatile int featureLevel;
 
+  private boolean isStandby;
   private long lastEntryRows;
 
   public StateMachine(Store store, ExtentPresence presence) {
@@ -74,6 +80,20 @@ public final class StateMachine {
     this.access = committedRules(store);
     this.isFull = hasSpaceAlarm(store);
     this.featureLevel = committedLevel(store);
+    loadStandby();
+  }
+
+  private void loadStandby() {
+    try (ReadView view = store.view()) {
+      noteStandby(view);
+    }
+  }
+
+  private void noteStandby(Rows rows) {
+    isStandby = StandbyState.isActive(rows);
+    if (isStandby) {
+      store.setOverlay(StandbyState::visibleRows);
+    }
   }
 
   private static int committedLevel(Store store) {
@@ -125,7 +145,13 @@ public final class StateMachine {
    */
   public void replaceRows(Replacement replacement) throws IOException {
     access = AccessRules.CLOSED;
+    // The new rows may be those of a standby in the middle of an update.
+    store.setOverlay(StandbyState::visibleRows);
     replacement.run();
+    loadStandby();
+    if (!isStandby) {
+      store.setOverlay(UnaryOperator.identity());
+    }
     access = committedRules(store);
     isFull = hasSpaceAlarm(store);
     featureLevel = committedLevel(store);
@@ -165,6 +191,12 @@ public final class StateMachine {
       if (!outcome.hasRefusal()) {
         FencingRules.noteAccessChange(context, command);
       }
+      if (command.hasStandby()) {
+        noteStandby(batch);
+      }
+      if (isStandby && access.revision() != context.get(Counter.AUTH_REVISION)) {
+        access = AccessRules.of(batch);
+      }
       if (command.hasSpaceAlarm()) {
         isFull = context.get(Counter.SPACE_ALARMS) > 0;
       }
@@ -203,6 +235,10 @@ public final class StateMachine {
     if (refusal != null) {
       return EntryContext.refuse(refusal);
     }
+    Outcome readOnly = isStandby ? StandbyGuard.refuse(context.rows(), command) : null;
+    if (readOnly != null) {
+      return readOnly;
+    }
     return switch (command.getKindCase()) {
       case PUT -> keys(context, () -> KeyCommands.put(context, command.getPut()));
       case DELETE_RANGE ->
@@ -218,6 +254,7 @@ public final class StateMachine {
       case RESTORE -> RestoreCommands.restore(context, command.getRestore());
       case BACKUP_RUN -> BackupRuns.update(context, command.getBackupRun());
       case RESTORE_STEP -> RestoreSteps.apply(context, command.getRestoreStep());
+      case STANDBY -> StandbySteps.apply(context, command.getStandby());
       case TAKE_LEADERSHIP -> ExpiryCommands.takeLeadership(context);
       case EXPIRE_DUE -> ExpiryCommands.expireDue(context, command.getExpireDue());
       case EXPIRE_LEASES ->

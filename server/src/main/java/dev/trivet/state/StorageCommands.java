@@ -11,6 +11,7 @@ import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.MountUpdates;
 import dev.trivet.state.volumes.Mutations;
 import dev.trivet.state.volumes.SessionCommands;
@@ -110,7 +111,10 @@ final class StorageCommands {
           SnapshotCommands.apply(context, command.getVolumeSnapshot(), access::requireWrite);
       case OPEN_SESSION ->
           SessionCommands.openSession(
-              context, command.getOpenSession(), access.owner(), access::mayWrite);
+              context,
+              command.getOpenSession(),
+              access.owner(),
+              volume -> access.mayWrite(volume) && !StandbyState.isActive(context.rows()));
       case RENEW_SESSION -> SessionCommands.renewSession(context, command.getRenewSession());
       case CLOSE_SESSION -> SessionCommands.closeSession(context, command.getCloseSession());
       case DESCRIBE_SESSION ->

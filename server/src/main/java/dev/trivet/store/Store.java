@@ -7,6 +7,7 @@ import dev.trivet.store.counts.RowCounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +39,8 @@ public final class Store implements AutoCloseable {
   private volatile RowCounts missing = new RowCounts();
 
   private volatile OpenTables open;
+
+  private volatile @Nullable UnaryOperator<Rows> overlay;
 
   /** The cache for the currently open tables. Confined to the apply thread. */
   private RowCache recent;
@@ -187,7 +190,25 @@ public final class Store implements AutoCloseable {
 
   /** A consistent view of what is committed now. Waits while the tables are being replaced. */
   public ReadView view() {
-    return views.open();
+    return withOverlay(views.open());
+  }
+
+  /**
+   * Passes the rows of all later views, but not of batches, through a function. It must decide from
+   * those rows alone, and be set before the first entry for which it matters is committed.
+   */
+  public void setOverlay(UnaryOperator<Rows> overlay) {
+    this.overlay = overlay;
+  }
+
+  private ReadView withOverlay(ReadView view) {
+    UnaryOperator<Rows> current = overlay;
+    try {
+      return current == null ? view : new ReadView(current.apply(view), view::close);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
+    }
   }
 
   /**
@@ -196,7 +217,8 @@ public final class Store implements AutoCloseable {
    * @return null if the tables are being replaced or the maximum number of views is open
    */
   public @Nullable ReadView viewAtOnce() {
-    return views.tryOpen();
+    ReadView view = views.tryOpen();
+    return view == null ? null : withOverlay(view);
   }
 
   /**

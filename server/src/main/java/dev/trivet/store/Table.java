@@ -95,6 +95,8 @@ public enum Table {
   BACKUP(80, "backup", Kind.REPLICATED),
   /** Restores in progress, and the ids that they have assigned. */
   RESTORE(81, "restore", Kind.REPLICATED),
+  /** The chunks that a standby holds, and the rows of its next update. From feature level 7 on. */
+  STANDBY(111, "standby", Kind.REPLICATED),
   /** User name to password and roles. */
   AUTH_USER(34, "auth-user", Kind.REPLICATED),
   /** Role name to permissions. */

@@ -23,6 +23,7 @@ import dev.trivet.proto.volumes.RollbackVolume;
 import dev.trivet.proto.volumes.SnapshotCommand;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.MemoryBackup;
+import dev.trivet.state.MemoryStandby;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.SnapshotAudit;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -145,12 +146,14 @@ final class SnapshotModelTest {
     /** Varies, so that some programs finish their background work and others rarely do. */
     private final int sweepRows;
 
+    private final MemoryStandby standby;
     private Cleaner cleaner;
     private int lastNumber = 100;
 
     Program(long seed, Set<String> situations) {
       this.random = new Random(seed);
       this.situations = situations;
+      this.standby = new MemoryStandby(seed);
       this.sweepRows = 4 << (seed % 5);
       this.node = new TestVolume(seed % 2 == 0 ? FeatureLevel.HIGHEST : FeatureLevel.LAYOUT);
       this.cleaner = node.cleaner(CleanerPolicy.EAGER);
@@ -168,7 +171,11 @@ final class SnapshotModelTest {
         if (i % 10 == 0) {
           compare();
         }
+        if (i % 70 == 69) {
+          var _ = node.read(standby::followOrAbandon);
+        }
       }
+      standby.promote();
       settle();
       if (random.nextBoolean()) {
         List.copyOf(snapshotSessions.keySet()).forEach(this::close);

@@ -31,6 +31,10 @@ public final class MemoryBackup {
     BackupExport.read(rows, SnapshotHead.newBuilder().setId(1).build(), parts::add);
   }
 
+  List<BackupPart> parts() {
+    return parts;
+  }
+
   public List<ExportedChunk> chunks() {
     return parts.stream().filter(BackupPart::hasChunk).map(BackupPart::getChunk).toList();
   }

@@ -130,6 +130,7 @@ final class VersionModelTest {
     }
 
     void play() {
+      MemoryStandby standby = new MemoryStandby(seed);
       machine.accept(ObjectMachine.createBucket(false));
       for (int step = 0; step < STEPS; step++) {
         machine.millis += random.nextInt(4) == 0 ? 600_000 : 0;
@@ -141,6 +142,12 @@ final class VersionModelTest {
           case 9, 10, 11 -> deleteVersion();
           case 12 -> compareReferences();
           default -> upload();
+        }
+        if (step % 50 == 49) {
+          var _ = machine.read(standby::followOrAbandon);
+        }
+        if (step == STEPS - 1) {
+          standby.promote();
         }
         if (step == STEPS / 4) {
           machine.accept(FeatureLevel.raiseTo(FeatureLevel.LARGE_DATA).toBuilder());

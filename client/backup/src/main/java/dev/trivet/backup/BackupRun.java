@@ -18,7 +18,6 @@ import java.util.function.Supplier;
  */
 final class BackupRun {
   private static final Duration RENEWAL = Duration.ofSeconds(30);
-  private static final int MAX_ERROR_CHARS = 1000;
 
   private final BackupCalls calls;
   private final Progress progress;
@@ -48,11 +47,9 @@ final class BackupRun {
               .setSentBytes(backup.getSentBytes()));
       return backup;
     } catch (RuntimeException e) {
-      String error = PlainMessages.describe(e);
-      String line = error.replaceAll("\\p{Cntrl}+", " ");
+
       run.end(
-          BackupResult.newBuilder()
-              .setError(line.substring(0, Math.min(line.length(), MAX_ERROR_CHARS))));
+          BackupResult.newBuilder().setError(PlainMessages.shortLine(PlainMessages.describe(e))));
       throw e;
     } finally {
       renewals.shutdown();

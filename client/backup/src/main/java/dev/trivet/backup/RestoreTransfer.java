@@ -191,7 +191,7 @@ public final class RestoreTransfer {
   }
 
   /** Returns the bytes that the job lacked. */
-  private long sendExtents(long job, ContentReader reader) {
+  long sendExtents(long job, ContentReader reader) {
     try (DiskMap sizes = new DiskMap()) {
       long bytes = 0;
       for (SectionIndex part : parts(reader::read)) {

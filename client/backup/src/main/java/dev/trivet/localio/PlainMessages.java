@@ -51,4 +51,10 @@ public final class PlainMessages {
   private static String words(String camelCase) {
     return camelCase.replaceAll("(?<=[a-z])(?=[A-Z])", " ").toLowerCase(Locale.ROOT);
   }
+
+  /** At most 1,000 characters on one line, for a report that the cluster stores. */
+  public static String shortLine(String text) {
+    String line = text.replaceAll("\\p{Cntrl}+", " ");
+    return line.substring(0, Math.min(line.length(), 1000));
+  }
 }

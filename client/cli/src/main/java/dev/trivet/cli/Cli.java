@@ -9,6 +9,7 @@ import dev.trivet.cli.auth.AuthCommand;
 import dev.trivet.cli.auth.RoleCommand;
 import dev.trivet.cli.auth.UserCommand;
 import dev.trivet.cli.backup.BackupCommand;
+import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.bench.BenchCommand;
 import dev.trivet.cli.blob.BlobCommand;
 import dev.trivet.cli.blob.BucketCommand;
@@ -136,6 +137,7 @@ public final class Cli {
         new MountCommand(),
         new UmountCommand(),
         new BackupCommand(),
+        new StandbyCommand(),
         new SnapshotCommand(),
         new ClusterCommand(),
         new ScrubCommand(),

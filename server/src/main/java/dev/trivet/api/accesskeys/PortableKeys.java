@@ -45,8 +45,13 @@ public final class PortableKeys {
       return step;
     }
     RestoreStep.Builder changed = step.toBuilder();
-    changed.getChunkBuilder().setRows(mapKeys(step.getChunk().getRows(), secretKeys::protect));
+    changed.getChunkBuilder().setRows(restored(step.getChunk().getRows()));
     return changed.build();
+  }
+
+  /** The same for rows of the cluster's section. */
+  public RowChunk restored(RowChunk rows) {
+    return mapKeys(rows, secretKeys::protect);
   }
 
   private BackupPart exported(BackupPart part) {

@@ -36,6 +36,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.peer.ObserveNodeResponse;
+import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
@@ -45,6 +46,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.webhooks.WebhookRows;
 import dev.trivet.store.ReadView;
@@ -145,6 +147,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
+      }
+      StandbyStatus standby = StandbyState.status(view, about.clock().millis());
+      if (standby.getPhase() != StandbyStatus.Phase.NONE) {
+        status.setStandby(standby);
       }
       BackupStatus backup = BackupRuns.status(view);
       if (backup.hasLast() || backup.getRunning() > 0) {

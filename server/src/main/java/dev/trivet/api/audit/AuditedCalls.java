@@ -16,6 +16,7 @@ import dev.trivet.proto.etcd.AlarmRequest;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
+import dev.trivet.proto.standby.internal.StandbyStep;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,6 +107,9 @@ final class AuditedCalls {
     add(NEVER, "trivet.backup.v1.Backups", "ListHistory");
     add(ALWAYS, "trivet.backup.v1.Backups", "ReadRows");
     add(BY_REQUEST, "trivet.backup.v1.Backups", "Restore");
+    add(NEVER, "trivet.standby.v1.Standby", "GetStatus");
+    add(BY_REQUEST, "trivet.standby.v1.Standby", "Update");
+    add(ALWAYS, "trivet.standby.v1.Standby", "Promote");
     add(NEVER, "trivet.scrub.v1.Scrub", "GetScrub");
     add(ALWAYS, "trivet.scrub.v1.Scrub", "StartScrub");
     add(NEVER, "trivet.sharing.v1.SharedMounts", "ReadShared UpdateMount FollowChanges");
@@ -136,6 +140,7 @@ final class AuditedCalls {
               || txn.getOperationsList().stream().anyMatch(ObjectOperation::hasDelete);
       case AlarmRequest alarm -> alarm.getAction() != AlarmRequest.AlarmAction.GET;
       case RestoreRequest restore -> !restore.getPart().hasRows();
+      case StandbyStep step -> step.hasBegin() || step.hasSeal();
       case RestoreStep step -> !step.hasChunk() && !step.hasAddExtent();
       default -> true;
     };

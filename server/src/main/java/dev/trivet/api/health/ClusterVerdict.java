@@ -98,7 +98,10 @@ public final class ClusterVerdict {
     findings.addAll(others);
     Findings.ofMoves(status.getLayout()).ifPresent(findings::add);
     findings.addAll(Findings.ofSpace(status, alarms.isOutOfSpace()));
-    findings.addAll(Findings.ofBackups(status.getBackup(), status.getClockMillis()));
+    findings.addAll(
+        StandbyFindings.isStandby(status)
+            ? StandbyFindings.of(status.getStandby(), status.getClockMillis())
+            : Findings.ofBackups(status.getBackup(), status.getClockMillis()));
     status.getMembersList().forEach(member -> joining(member).ifPresent(findings::add));
     Findings.ofKeyHistory(status).ifPresent(findings::add);
     findings.sort(Comparator.comparing(Finding::getLevel).reversed());
@@ -106,6 +109,11 @@ public final class ClusterVerdict {
   }
 
   private String summary(List<Finding> findings, List<Finding> unready) {
+    if (StandbyFindings.isStandby(status)) {
+      return findings.isEmpty()
+          ? "This standby holds a recent backup, and can be promoted"
+          : findings.getFirst().getText();
+    }
     int spare = spareServers();
     String servers = spare == 1 ? "any one server" : "any " + spare + " servers";
     if (findings.isEmpty()) {
@@ -271,7 +279,8 @@ public final class ClusterVerdict {
   }
 
   private Optional<Finding> tooFewVoters() {
-    if (voters.size() > majority) {
+    // A standby is itself a copy, and is often one server.
+    if (voters.size() > majority || StandbyFindings.isStandby(status)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -27,7 +27,7 @@ final class Findings {
   private static final long LARGE_HISTORY_BYTES = 1L << 30;
 
   /** A daily backup may take two hours. */
-  private static final Duration MAX_BACKUP_AGE = Duration.ofHours(26);
+  static final Duration MAX_BACKUP_AGE = Duration.ofHours(26);
 
   private static final String FREE_SPACE =
       "delete data or snapshots, empty the trash with 'trivet volume purge --all', enlarge the disks, or add a server";
@@ -144,10 +144,17 @@ final class Findings {
       String what = findings.isEmpty() ? "backup" : "complete backup";
       findings.add(warning(Kind.BACKUP_MISSING, "The cluster has no " + what, BACK_UP));
     } else if (age.compareTo(MAX_BACKUP_AGE) > 0) {
-      String old = age.toDays() < 2 ? age.toHours() + " hours old" : age.toDays() + " days old";
+      String old = age(age) + " old";
       findings.add(warning(Kind.BACKUP_OLD, "The last complete backup is " + old, BACK_UP));
     }
     return findings;
+  }
+
+  static String age(Duration age) {
+    if (age.toHours() < 2) {
+      return age.toMinutes() < 2 ? age.toSeconds() + " seconds" : age.toMinutes() + " minutes";
+    }
+    return age.toDays() < 2 ? age.toHours() + " hours" : age.toDays() + " days";
   }
 
   static Finding ofBlockedJournal(String volume) {

@@ -13,6 +13,7 @@ import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.util.List;
@@ -102,6 +103,10 @@ record StateMetrics(Monitoring.Sources node) implements MetricSource {
           Counter.COMPACTED_REVISION.in(view));
       addJournals(page, Journals.unclosed(view));
       addBackups(page, BackupRuns.status(view));
+      page.gauge(
+          "trivet_standby_backup_time_seconds",
+          "When the backup that this standby holds was taken, since the Unix epoch; otherwise 0.",
+          StandbyState.isActive(view) ? StandbyState.status(view, 0).getTakenMillis() / 1000 : 0);
       for (SpaceAlarms.Kind kind : SpaceAlarms.Kind.values()) {
         page.gauge(
             "trivet_alarms",

@@ -9,6 +9,7 @@ import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -85,9 +86,16 @@ final class ScrubPass {
     published = report.build();
   }
 
-  private void scan(Consumer<Rows> work) {
-    try (ReadView view = store.view()) {
-      work.accept(new PacedRows(view, store));
+  /** While a standby merges an update, its views differ from what is hashed and counted. */
+  private void scan(Consumer<Rows> work) throws InterruptedException {
+    while (true) {
+      try (ReadView view = store.view()) {
+        if (!StandbyState.isMerging(view)) {
+          work.accept(new PacedRows(view, store));
+          break;
+        }
+      }
+      Thread.sleep(POLL);
     }
     published = report.build();
   }

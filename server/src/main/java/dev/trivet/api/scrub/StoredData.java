@@ -6,6 +6,7 @@ import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectAudit;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.SnapshotAudit;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -28,7 +29,7 @@ public final class StoredData {
     CountedProblems counted = new CountedProblems(problems);
     new ReferenceCheck(rows, ReferenceCheck.EXTENTS_PER_PASS, counted).run();
     // The objects of a restore are incomplete while it adds or removes them.
-    if (RestoreJobs.all(rows).isEmpty()) {
+    if (RestoreJobs.all(rows).isEmpty() || StandbyState.isActive(rows)) {
       ObjectAudit.checkSizes(rows, counted);
     }
     forEachVolume(rows, volume -> check(volume, counted));

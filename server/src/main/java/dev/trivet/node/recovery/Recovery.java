@@ -26,6 +26,7 @@ import dev.trivet.state.journals.Journals;
 import dev.trivet.state.keys.KeyCommands;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Batch;
@@ -307,7 +308,9 @@ public final class Recovery implements AutoCloseable {
       }
     }
     sessions.forEach(session -> SessionCommands.expire(context, session));
-    if (revisionBump > 0) {
+    if (revisionBump > 0 && StandbyState.isActive(rows)) {
+      report.addWarnings("the revision was not raised, because a standby keeps that of its backup");
+    } else if (revisionBump > 0) {
       long revision = Math.addExact(Counter.readableRevision(rows), revisionBump);
       context.set(Counter.REVISION, revision);
       var _ =

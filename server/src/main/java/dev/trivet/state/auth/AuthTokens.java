@@ -100,7 +100,7 @@ public final class AuthTokens {
     return AuthRows.token(rows, id);
   }
 
-  private static void end(EntryContext context, Predicate<TokenRecord> which) {
+  static void end(EntryContext context, Predicate<TokenRecord> which) {
     AuthRows.forEach(
         context.rows(),
         Table.AUTH_TOKEN,

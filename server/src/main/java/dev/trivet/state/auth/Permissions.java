@@ -119,7 +119,7 @@ public final class Permissions {
           command.getRestore().hasEnd() && isRestored(command.getRestore().getEnd().getId())
               ? null
               : rules.refuseRoot(asker);
-      case BACKUP_RUN -> rules.refuseRoot(asker);
+      case BACKUP_RUN, STANDBY -> rules.refuseRoot(asker);
       case RESTORE_STEP ->
           isRestored(command.getRestoreStep().getFinish().getId())
                   && command.getRestoreStep().getFinish().getId() != 0

@@ -90,6 +90,7 @@ public final class FeatureLevel {
       case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> EXTENDED_STORAGE;
       case BACKUP_RUN -> command.getBackupRun().hasHistory() ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case RESTORE_STEP -> EXTENDED_STORAGE;
+      case STANDBY -> LARGE_DATA;
       case OBJECT ->
           command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;

@@ -33,6 +33,8 @@ public enum Counter {
   RESTORED_SNAPSHOT("restored-snapshot", 0),
   /** The last id given to the restore of a backup. */
   RESTORE_JOB("restore-job", 0),
+  /** 1 while the cluster is a standby. From feature level 7 on. */
+  STANDBY("standby", 0),
   /** How many members have a NOSPACE alarm. */
   SPACE_ALARMS("space-alarms", 0),
   /** How many members have a CORRUPT alarm. */

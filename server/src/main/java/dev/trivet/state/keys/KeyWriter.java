@@ -35,7 +35,7 @@ public final class KeyWriter {
   /** The overhead counted for a deleted key, besides its key and value. */
   private static final int KEY_BYTES = 256;
 
-  private static final byte[] PRESENT = {1};
+  static final byte[] PRESENT = {1};
 
   private final EntryContext context;
   private final boolean isUndoable;
@@ -282,7 +282,7 @@ public final class KeyWriter {
     }
   }
 
-  private static byte[] leaseKey(long lease, byte[] key) {
+  static byte[] leaseKey(long lease, byte[] key) {
     return ByteBuffer.allocate(8 + key.length).putLong(lease).put(key).array();
   }
 

@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 
 /**
@@ -20,38 +21,44 @@ public final class RestoredKeys {
 
   /** One version of a key. */
   public static void version(EntryContext context, byte[] historyRow, byte[] value) {
+    KeyRow version = parse(historyRow, value);
+    context.rows().put(Table.HISTORY, historyRow, value);
+    byte[] key = KeyTables.keyOf(historyRow);
+    if (!hasNewer(context.rows(), key, version.mod())) {
+      KeyWriter.restore(context, key, version);
+    }
+  }
+
+  static KeyRow parse(byte[] historyRow, byte[] value) {
     if (historyRow.length < MIN_HISTORY_ROW_BYTES) {
       throw malformed("history");
     }
-    KeyRow version;
     try {
-      version = KeyRow.of(value);
+      return KeyRow.of(value);
     } catch (IllegalStateException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(String.valueOf(e.getMessage()), e);
-    }
-    context.rows().put(Table.HISTORY, historyRow, value);
-    byte[] key = KeyTables.keyOf(historyRow);
-    if (!hasNewer(context, key, version.mod())) {
-      KeyWriter.restore(context, key, version);
     }
   }
 
   /** One row of the list of revisions. */
   public static void revision(EntryContext context, byte[] revisionRow, byte[] key) {
-    if (!RevisionRow.isWellFormed(revisionRow) || key.length == 0) {
-      throw malformed("revisions");
-    }
+    requireRevision(revisionRow, key);
     context.rows().put(Table.REVISIONS, revisionRow, key);
   }
 
-  private static boolean hasNewer(EntryContext context, byte[] key, long revision) {
+  /** Throws INVALID_ARGUMENT unless this is a row of the list of revisions. */
+  public static void requireRevision(byte[] revisionRow, byte[] key) {
+    if (!RevisionRow.isWellFormed(revisionRow) || key.length == 0) {
+      throw malformed("revisions");
+    }
+  }
+
+  static boolean hasNewer(Rows rows, byte[] key, long revision) {
     try (Cursor newer =
-        context
-            .rows()
-            .scan(
-                Table.HISTORY,
-                KeyTables.historyRow(key, revision + 1),
-                KeyTables.historyRow(key, Long.MAX_VALUE))) {
+        rows.scan(
+            Table.HISTORY,
+            KeyTables.historyRow(key, revision + 1),
+            KeyTables.historyRow(key, Long.MAX_VALUE))) {
       return newer.next();
     }
   }

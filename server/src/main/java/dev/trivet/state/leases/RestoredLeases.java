@@ -15,6 +15,14 @@ public final class RestoredLeases {
 
   /** Restores one lease, unless it exists already. */
   public static void lease(EntryContext context, byte[] rowKey, byte[] value) {
+    LeaseRecord lease = parse(rowKey, value);
+    if (LeaseRows.find(context.rows(), lease.getId()) == null) {
+      LeaseCommands.write(context, lease);
+    }
+  }
+
+  /** A saved lease as this cluster stores it. Throws INVALID_ARGUMENT if the row is malformed. */
+  public static LeaseRecord parse(byte[] rowKey, byte[] value) {
     LeaseRecord lease;
     try {
       lease = LeaseRecord.parseFrom(value);
@@ -24,9 +32,7 @@ public final class RestoredLeases {
     if (!Arrays.equals(rowKey, LeaseRows.rowKey(lease.getId())) || lease.getTtlSeconds() <= 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a row of 'lease' is malformed");
     }
-    if (LeaseRows.find(context.rows(), lease.getId()) == null) {
-      LeaseCommands.write(context, lease.toBuilder().clearExpiresMillis().clearGrant().build());
-    }
+    return lease.toBuilder().clearExpiresMillis().clearGrant().build();
   }
 
   /** Whether there is any lease. */

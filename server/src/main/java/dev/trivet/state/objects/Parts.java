@@ -202,7 +202,8 @@ public final class Parts {
     return nextSweep(rows) != null;
   }
 
-  static void sweep(EntryContext context) {
+  /** Frees a limited number of unused parts. */
+  public static void sweep(EntryContext context) {
     Batch rows = context.rows();
     int budget = SWEEP_BUDGET;
     for (byte[] task = nextSweep(rows); task != null && budget > 0; task = nextSweep(rows)) {

@@ -102,7 +102,7 @@ public final class RestoredBucket {
     return manifest.build();
   }
 
-  private Slice packed(SavedObject saved) {
+  Slice packed(SavedObject saved) {
     Extent pack = saved.getManifest().getExtents(0);
     long offset = saved.getPackOffset();
     long length = saved.getManifest().getSizeBytes();
@@ -162,7 +162,7 @@ public final class RestoredBucket {
     return ids.isOfCluster() ? source : context.next(Counter.OBJECT_VERSION);
   }
 
-  private long partsId(long source) {
+  long partsId(long source) {
     return ids.parts(
         source,
         () -> {
@@ -209,7 +209,7 @@ public final class RestoredBucket {
     return true;
   }
 
-  private static TrivetException malformed() {
+  static TrivetException malformed() {
     return ErrorCode.INVALID_ARGUMENT.exception("a bucket's row in the backup is malformed");
   }
 }

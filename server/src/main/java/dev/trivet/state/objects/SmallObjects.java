@@ -144,7 +144,7 @@ public record SmallObjects(long volume) {
     return row == null ? null : ObjectRows.decode(Slice.parser(), row);
   }
 
-  private byte[] sliceKey(long version) {
+  byte[] sliceKey(long version) {
     return ByteBuffer.allocate(3 * Long.BYTES).putLong(volume).putLong(version).putLong(0).array();
   }
 }

@@ -94,8 +94,13 @@ public final class RestoredVolume {
       // Rows that were saved only for a mounted snapshot or a clone.
       Sweep.savedRows(context, id);
     }
+    resumeSchedule(context, volume);
+  }
+
+  /** Starts the snapshot schedule of a stored volume from a backup, if it has one. */
+  public static void resumeSchedule(EntryContext context, VolumeRecord volume) {
     if (volume.hasSnapshotSchedule()) {
-      var _ = SnapshotSchedules.set(context, id, volume.getSnapshotSchedule());
+      var _ = SnapshotSchedules.set(context, volume.getId(), volume.getSnapshotSchedule());
     }
   }
 

@@ -384,7 +384,10 @@ public final class SessionCommands {
     } else {
       setSession(context, session.getVolumeId(), 0);
     }
-    Sweep.session(context, session.getVolumeId(), id);
+    // A standby does not sweep, and its sessions leave no files behind.
+    if (context.get(Counter.STANDBY) == 0) {
+      Sweep.session(context, session.getVolumeId(), id);
+    }
     return true;
   }
 

@@ -5,6 +5,7 @@ import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.backup.RowSink;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -159,8 +160,17 @@ public final class Sweep {
     return job == null ? Long.MAX_VALUE : VolumeRows.number(job);
   }
 
+  /** Emits the jobs that a volume from a backup needs besides its saved ones. */
+  public static void jobsOfRestored(VolumeRecord volume, RowSink sink) {
+    sink.put(
+        Table.SWEEP, row(volume.getId(), MOUNT, RestoredVolume.FORMER_SESSION), FROM_THE_START);
+    if (volume.hasSnapshots()) {
+      sink.put(Table.SWEEP, row(volume.getId(), SAVED_ROWS, 0), FROM_THE_START);
+    }
+  }
+
   /** Whether a step could work on this row of a backup, whose key lacks the volume's id. */
-  static boolean isWellFormed(ByteString key, ByteString value) {
+  public static boolean isWellFormed(ByteString key, ByteString value) {
     return key.size() == 1 + Long.BYTES
         && value.size() == Long.BYTES
         && (key.byteAt(0) == CONTENT || key.byteAt(0) == DEFERRED || key.byteAt(0) == ROLLBACK);

@@ -85,7 +85,8 @@ public final class Workers {
     return timer;
   }
 
-  static void sleep(Duration duration) {
+  /** Throws OUTCOME_UNKNOWN if it is interrupted. */
+  public static void sleep(Duration duration) {
     try {
       Thread.sleep(duration);
     } catch (InterruptedException e) {

@@ -1,5 +1,6 @@
 package dev.trivet.cli.admin;
 
+import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.cli.output.Output;
@@ -112,6 +113,9 @@ final class ClusterStatusCommand implements Callable<Integer> {
       LayoutTable.print(status, output);
     }
     printBackup(status.getBackup());
+    if (status.hasStandby()) {
+      StandbyCommand.describe(status.getStandby()).forEach(output::line);
+    }
     printVerdict(status);
   }
 

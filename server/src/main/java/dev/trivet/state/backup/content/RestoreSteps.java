@@ -41,7 +41,7 @@ import java.util.function.BiPredicate;
  */
 public final class RestoreSteps {
   /** Stands in for a table's name. The row's value is the replicated settings. */
-  static final String SETTINGS = "settings";
+  public static final String SETTINGS = "settings";
 
   /** How long an interrupted restore of a volume or bucket can be continued. */
   private static final long IDLE_MILLIS = 24 * 3_600_000L;
