@@ -52,6 +52,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <zstd-jni.version>1.5.7-9</zstd-jni.version>
     <xz.version>1.12</xz.version>
+    <sshd.version>2.20.1</sshd.version>
     <!-- The web console's libraries, as WebJars. -->
     <preact.version>10.26.4</preact.version>
     <uplot.version>1.6.30</uplot.version>
@@ -298,6 +299,17 @@
         <groupId>org.tukaani</groupId>
         <artifactId>xz</artifactId>
         <version>${xz.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.sshd</groupId>
+        <artifactId>sshd-sftp</artifactId>
+        <version>${sshd.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.slf4j</groupId>
+            <artifactId>jcl-over-slf4j</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>

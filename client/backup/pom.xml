@@ -42,6 +42,10 @@
       <artifactId>xz</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.sshd</groupId>
+      <artifactId>sshd-sftp</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
       <type>test-jar</type>

@@ -254,7 +254,7 @@ public enum ErrorCode {
       Errno.EIO,
       1,
       Effect.FAILED,
-      "check --repo, its permissions and free space, and the S3 endpoint and access key"),
+      "check --repo, its permissions and free space, and the address and credentials of its server"),
   SOURCE_UNUSABLE(
       Status.Code.FAILED_PRECONDITION,
       "the S3 server to import from cannot be read",

@@ -46,6 +46,8 @@ public enum ForeignProgram {
   SETFACL("setfacl", "acl"),
   SETPRIV("setpriv", "util-linux"),
   SQLITE("sqlite3", "sqlite3"),
+  SSHD("sshd", "openssh-server"),
+  SSH_KEYGEN("ssh-keygen", "openssh-client"),
   TOFU("tofu", "opentofu", Source.CONDA_FORGE),
   JAVA_21("java21", "openjdk=21", Source.CONDA_FORGE),
   TRAEFIK("traefik", "traefik", Source.CONDA_FORGE);

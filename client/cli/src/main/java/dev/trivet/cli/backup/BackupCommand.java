@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "backup",
-    description = "Back up the cluster to a directory or to S3, and restore it.",
+    description = "Back up the cluster to a directory, S3 or SFTP, and restore it.",
     subcommands = {BackupCreateCommand.class, BackupRestoreCommand.class},
     synopsisSubcommandLabel = "COMMAND")
 public final class BackupCommand {

@@ -5,6 +5,8 @@ import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.S3Storage;
+import dev.trivet.backup.storage.SftpLocation;
+import dev.trivet.backup.storage.SftpStorage;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that locate and unlock a repository. */
@@ -36,8 +39,9 @@ final class RepositoryOptions {
 
   @Option(
       names = "--repo",
-      paramLabel = "DIR|s3://BUCKET/PREFIX",
-      description = "The repository: a directory, or a prefix in an existing bucket. Required.")
+      paramLabel = "LOCATION",
+      description =
+          "The repository: a directory, s3://BUCKET/PREFIX of an existing bucket, or sftp://USER@HOST[:PORT]/PATH. Required.")
   private String location = "";
 
   @Option(
@@ -66,9 +70,14 @@ final class RepositoryOptions {
           "How long a backup waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
   private String lockWait = "";
 
+  @Mixin private final SshOptions ssh = new SshOptions();
+
   /** The caller closes it. */
   Storage storage(S3KeyOptions accessKey) {
     String text = InputText.trim(location);
+    if (SftpLocation.isUrl(text)) {
+      return new SftpStorage(SftpLocation.parse(text), ssh.credentials());
+    }
     Matcher s3 = S3.matcher(text);
     if (s3.matches()) {
       String prefix = s3.group(2) == null || s3.group(2).isEmpty() ? "" : s3.group(2) + "/";
@@ -79,19 +88,21 @@ final class RepositoryOptions {
     }
     if (text.isEmpty() || text.matches("(?i)(s3:|[a-z][a-z0-9+.-]*://).*")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--repo must be a directory or s3://BUCKET/PREFIX, got '" + text + "'");
+          "--repo must be a directory, s3://BUCKET/PREFIX or sftp://USER@HOST/PATH, got '"
+              + text
+              + "'");
     }
     if (looksRemote(text)) {
       throw new CommandFailure(
           ErrorCode.INVALID_ARGUMENT.exception(
-              "--repo must be a directory or s3://BUCKET/PREFIX, but '%s' looks like another machine%s"
+              "--repo must be a directory, s3://BUCKET/PREFIX or sftp://USER@HOST/PATH, but '%s' looks like another machine%s"
                   .formatted(
                       text,
                       Files.isRegularFile(Path.of(text, "config"))
                           ? "; earlier backups went to the local directory "
                               + Path.of(text).toAbsolutePath()
                           : "")),
-          "mount it (NFS, SMB, sshfs) and give the mount point, or use S3;"
+          "write it as sftp://USER@HOST/PATH, or mount it (NFS, SMB) and give the mount point;"
               + " for a local directory of this name, put ./ before it");
     }
     return new DirectoryStorage(Path.of(text));
