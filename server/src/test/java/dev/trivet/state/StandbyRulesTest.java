@@ -1,5 +1,6 @@
 package dev.trivet.state;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.proto.etcd.CompactionRequest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A standby's state machine. SnapshotModelTest and VersionModelTest cover its volumes and buckets.
  */
+@Tag("system")
 final class StandbyRulesTest {
   private final ObjectMachine source;
   private final MemoryStandby standby = new MemoryStandby(1);

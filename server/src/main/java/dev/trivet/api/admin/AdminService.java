@@ -153,7 +153,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         status.setStandby(standby);
       }
       BackupStatus backup = BackupRuns.status(view);
-      if (backup.hasLast() || backup.getRunning() > 0) {
+      if (!backup.equals(BackupStatus.getDefaultInstance())) {
         status.setBackup(backup);
       }
     }

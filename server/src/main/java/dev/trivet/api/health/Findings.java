@@ -1,5 +1,6 @@
 package dev.trivet.api.health;
 
+import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.extents.io.Inodes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
@@ -139,16 +140,34 @@ final class Findings {
                   "The last backup is incomplete",
                   "restore or delete the files and blobs that it could not read, and back up again"));
     }
-    Duration age = Duration.ofMillis(nowMillis - backups.getLastSuccess().getBeganMillis());
+    String nextStep = backups.hasSchedule() ? "check that the scheduled backup runs; if its interval has changed, run 'trivet backup expect'" : BACK_UP;
+Duration age = Duration.ofMillis(nowMillis - backups.getLastSuccess().getBeganMillis());
     if (!backups.hasLastSuccess()) {
       String what = findings.isEmpty() ? "backup" : "complete backup";
-      findings.add(warning(Kind.BACKUP_MISSING, "The cluster has no " + what, BACK_UP));
-    } else if (age.compareTo(MAX_BACKUP_AGE) > 0) {
+      findings.add(warning(Kind.BACKUP_MISSING, "The cluster has no " + what, nextStep));
+    } else if (age.compareTo(maxAge(backups)) > 0) {
       String old = age(age) + " old";
-      findings.add(warning(Kind.BACKUP_OLD, "The last complete backup is " + old, BACK_UP));
-    }
-    return findings;
-  }
+      findings.add(warning(Kind.BACKUP_OLD, "The last complete backup is " + old, nextStep)); }
+ofVerification(backups, nowMillis).ifPresent(findings::add);
+return findings; }
+
+/** The interval, and time for the next backup to finish. */
+private static Duration maxAge(BackupStatus backups) {
+long interval = backups.getSchedule().getIntervalMillis();
+return interval == 0 ? MAX_BACKUP_AGE : Duration.ofMillis(interval + Math.clamp(interval, Duration.ofMinutes(10).toMillis(), Duration.ofHours(2).toMillis()));
+}
+
+private static Optional<Finding> ofVerification(BackupStatus backups, long nowMillis) {
+if (!backups.getVerification().getError().isEmpty()) {
+return Optional.of(warning(Kind.BACKUP_VERIFICATION_FAILED, "The last verification of the backups failed", "run 'trivet backup verify', and follow its advice until it passes"));
+}
+BackupSchedule schedule = backups.getSchedule();
+Duration age = Duration.ofMillis(nowMillis - (backups.hasVerification() ? backups.getVerification().getEndedMillis() : schedule.getSinceMillis()));
+// A verification follows a backup, and may take long.
+Duration limit = Duration.ofDays(1).plusMillis(schedule.getVerifyIntervalMillis() + schedule.getIntervalMillis());
+return schedule.getVerifyIntervalMillis() == 0 || age.compareTo(limit) <= 0 ? Optional.empty()
+: Optional.of(warning(Kind.BACKUP_UNVERIFIED, "The backups have not been verified for " + age(age), "read the log of the scheduled backup, or run 'trivet backup verify'"));
+}
 
   static String age(Duration age) {
     if (age.toHours() < 2) {

@@ -32,7 +32,7 @@ public final class BackupRuns {
   private static final int MAX_RUNS = 64;
   private static final int MAX_RESULT_BYTES = 4096;
   private static final byte RUN = 'r';
-  private static final byte[] STATUS = {'s'};
+  static final byte[] STATUS = {'s'};
 
   private record Run(long id, RunRecord record) {}
 
@@ -55,7 +55,8 @@ public final class BackupRuns {
     if (update.hasHistory()) {
       return BackupHistory.update(context, update.getHistory());
     }
-    if (update.getResult().getSerializedSize() > MAX_RESULT_BYTES) {
+    if (update.hasSchedule() || update.hasVerification()) { return BackupSchedules.update(context, update); }
+if (update.getResult().getSerializedSize() > MAX_RESULT_BYTES) {
       return EntryContext.refuse(
           ErrorCode.INVALID_ARGUMENT, "a backup's result has at most 4,096 bytes");
     }

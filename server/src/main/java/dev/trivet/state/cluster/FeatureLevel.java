@@ -75,7 +75,8 @@ public final class FeatureLevel {
     if (command.getCreateVolume().hasClaim() || command.getUpdateVolume().hasClaim()) {
       return LARGE_DATA;
     }
-    if (usesSnapshots(command)) {
+    if (command.getBackupRun().hasSchedule() || command.getBackupRun().hasVerification()) { return LARGE_DATA; }
+if (usesSnapshots(command)) {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }
     return switch (command.getKindCase()) {

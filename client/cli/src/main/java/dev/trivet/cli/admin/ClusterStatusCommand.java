@@ -1,5 +1,8 @@
 package dev.trivet.cli.admin;
 
+import dev.trivet.proto.backup.BackupVerification;
+import java.time.Duration;
+import java.util.Locale;
 import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Seconds;
@@ -140,7 +143,14 @@ final class ClusterStatusCommand implements Callable<Integer> {
       BackupResult success = backup.getLastSuccess();
       output.line("last successful backup: " + success.getBackupId() + ", ended " + endOf(success));
     }
-    if (backup.getRunning() > 0) {
+    if (backup.hasSchedule()) {
+output.line("backups are expected every " + Duration.ofMillis(backup.getSchedule().getIntervalMillis()).toString().substring(2).toLowerCase(Locale.ROOT));
+}
+if (backup.hasVerification()) {
+BackupVerification check = backup.getVerification();
+output.line("last verification of %s at %s: %s".formatted(check.getLocation(), Instant.ofEpochSecond(check.getEndedMillis() / 1000), check.getError().isEmpty() ? "intact" : "FAILED: " + check.getError()));
+}
+if (backup.getRunning() > 0) {
       output.line("backups in progress: " + backup.getRunning());
     }
   }

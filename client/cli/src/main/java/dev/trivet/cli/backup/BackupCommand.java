@@ -1,5 +1,6 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.backup.ScheduleReport;
 import dev.trivet.backup.HistoryReport;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.repository.Pruner;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = "Back up the cluster to a directory, S3 or SFTP, and restore it.",
-    subcommands = {BackupCreateCommand.class, BackupRestoreCommand.class},
+    subcommands = {BackupCreateCommand.class, BackupRestoreCommand.class, BackupExpectCommand.class},
     synopsisSubcommandLabel = "COMMAND")
 public final class BackupCommand {
   private static final String STILL_LISTED =
@@ -91,13 +92,15 @@ public final class BackupCommand {
       description = "Read every file of the backups and check it. Needs no cluster.",
       footer = {
         "Exits with 7 if a backup is damaged. -o value prints the IDs of the others.",
+"If --endpoints is set, the cluster's verdict learns of damage, and of a full check that passes.",
         "Example: trivet backup verify --repo /mnt/backups"
       })
   int verify(
       @Mixin Output output,
       @Mixin RepositoryOptions repo,
       @Mixin S3KeyOptions accessKey,
-      @Option(
+      @Mixin Connection connection,
+@Option(
               names = "--quick",
               description = "Check only that the files exist and have their sizes.")
           boolean isQuick,
@@ -123,13 +126,14 @@ public final class BackupCommand {
             output,
             repo,
             accessKey,
-            repository ->
-                new Verifier(repository, mode)
+            repository -> { VerifyReport result = new Verifier(repository, mode)
                     .verify(
                         stripped(ids).stream()
                             .map(new BackupFinder(repository)::idOf)
-                            .distinct()
-                            .toList()));
+                            .distinct().toList());
+String error = ScheduleReport.errorOf(result);
+if (connection.hasEndpoints() && (!error.isEmpty() || (!isQuick && stripped(ids).isEmpty()))) { reportVerified(error, repository, connection); }
+return result; });
     if (report.getBackupsCount() == 0) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup");
     }
@@ -203,7 +207,12 @@ public final class BackupCommand {
     return 0;
   }
 
-  /** The prune has succeeded even if this report fails. */
+  private static void reportVerified(String error, Repository repository, Connection connection) {
+try (TrivetClient client = connection.connect()) { new ScheduleReport(client).verified(repository.storage(), error); }
+catch (TrivetException e) { repository.progress().note("the result was not recorded in the cluster: " + e.getMessage()); }
+}
+
+/** The prune has succeeded even if this report fails. */
   static void reportPruned(PruneReport report, Repository repository, Connection connection) {
     try (TrivetClient client = connection.connect()) {
       new HistoryReport(client, repository).pruned(report.getRemovedIdsList());

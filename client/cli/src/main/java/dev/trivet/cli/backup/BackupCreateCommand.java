@@ -1,5 +1,7 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.proto.backup.BackupSchedule;
+import java.util.Objects;
 import dev.trivet.backup.BackupTransfer;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.repository.Pruner;
@@ -45,8 +47,6 @@ import picocli.CommandLine.Option;
 final class BackupCreateCommand implements Callable<Integer> {
   private static final Duration RETRY_DELAY = Duration.ofMinutes(5);
 
-  /** A shorter interval without a unit was probably meant as minutes or hours. */
-  private static final Duration PLAUSIBLE_INTERVAL = Duration.ofMinutes(2);
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
@@ -61,11 +61,16 @@ final class BackupCreateCommand implements Callable<Integer> {
           "Keep running, and back up now and at this interval. A failed backup is retried after five minutes.")
   private @Nullable String every;
 
+@Option(names = "--verify-every", paramLabel = "DURATION", description = "With --every: after a backup, read and check the repository if that was last done this long ago.")
+private @Nullable String verifyEvery;
+
   @Override
   public Integer call() throws InterruptedException {
     Retention retention = keep.retention();
     if (every == null) {
-      BackupSummary backup = backUp(retention);
+if (verifyEvery != null) { throw ErrorCode.INVALID_ARGUMENT.exception("--verify-every needs --every; 'trivet backup verify' checks once"); }
+BackupSummary backup;
+try (Storage storage = storage()) { backup = backUp(storage); prune(storage, retention); }
       if (backup.getLostExtents() > 0) {
         throw new CommandFailure(
             ErrorCode.DATA_LOST.exception(LostData.describe(backup) + "; all else is saved"),
@@ -73,25 +78,24 @@ final class BackupCreateCommand implements Callable<Integer> {
       }
       return 0;
     }
-    Duration interval = Durations.parse(every);
-    if (interval.toSeconds() < 1 || interval.toDays() > 366) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--every must be between 1s and 366d, got " + every);
-    }
-    if (every.strip().matches("[0-9.]+") && interval.compareTo(PLAUSIBLE_INTERVAL) < 0) {
-      output.hint(
-          "warning: --every N means N seconds; for minutes or hours, write Nm or Nh"
-              .replace("N", every.strip()));
-    }
-    while (true) {
+    BackupSchedule schedule = Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);
+Duration interval = Duration.ofMillis(schedule.getIntervalMillis());
+try (TerminalProgress progress = new TerminalProgress(output)) {
+// A command with unusable options must not announce a schedule.
+var _ = repo.options(progress); }
+ScheduledChecks checks = new ScheduledChecks(schedule, connection, output);
+while (true) {
       long began = System.nanoTime();
       Duration pause;
-      try {
-        BackupSummary backup = backUp(retention);
+      try (Storage storage = storage()) {
+checks.announce(storage);
+BackupSummary backup = backUp(storage);
         if (backup.getLostExtents() > 0) {
           output.hint(LostData.describe(backup));
         }
-        pause = interval.minusNanos(System.nanoTime() - began);
+        checks.maybeVerify(storage, repo);
+if (checks.hasFailedVerification()) { output.hint("no backup is pruned until a verification passes"); } else { prune(storage, retention); }
+pause = interval.minusNanos(System.nanoTime() - began);
       } catch (TrivetException e) {
         if (e.code() == ErrorCode.INVALID_ARGUMENT) {
           throw e;
@@ -103,11 +107,16 @@ final class BackupCreateCommand implements Callable<Integer> {
     }
   }
 
-  private BackupSummary backUp(Retention retention) {
-    try (Storage storage = repo.storage(accessKey)) {
+  /** The caller closes it. */
+private Storage storage() {
+Storage storage = repo.storage(accessKey);
       if (storage instanceof DirectoryStorage) {
         ContainerFiles.requirePersistent(Path.of(storage.location()));
       }
+return storage;
+}
+
+private BackupSummary backUp(Storage storage) {
       BackupSummary backup;
       try (TerminalProgress progress = new TerminalProgress(output);
           TrivetClient client = connection.connect()) {
@@ -122,17 +131,18 @@ final class BackupCreateCommand implements Callable<Integer> {
             "warning: %s is in memory or in a container's own file system, and goes with it; put the repository on a disk or in S3"
                 .formatted(storage.location()));
       }
-      if (!retention.keepsAll()) {
+      return backup;
+}
+
+private void prune(Storage storage, Retention retention) {
+if (!retention.keepsAll()) {
         PruneReport pruned;
         try (TerminalProgress progress = new TerminalProgress(output)) {
           Repository repository = Repository.open(storage, repo.options(progress));
           pruned = new Pruner(repository).prune(retention, Set.of());
           BackupCommand.reportPruned(pruned, repository, connection);
         }
-        output.hint(BackupCommand.describe(pruned, false));
-      }
-      return backup;
-    }
+        output.hint(BackupCommand.describe(pruned, false)); }
   }
 
   private static String describe(BackupSummary backup, Storage storage) {

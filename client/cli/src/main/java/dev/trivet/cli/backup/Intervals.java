@@ -1,5 +1,6 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
@@ -12,7 +13,13 @@ final class Intervals {
 
   private Intervals() {}
 
-  static Duration parse(String option, String text, Output output) {
+  /** @param verifyEvery "0" or "never" for no verification */
+static BackupSchedule schedule(String every, String verifyEvery, Output output) {
+boolean verifies = !verifyEvery.strip().matches("(?i)0[smhd]?|never");
+return BackupSchedule.newBuilder().setIntervalMillis(parse("--every", every, output).toMillis()).setVerifyIntervalMillis(verifies ? parse("--verify-every", verifyEvery, output).toMillis() : 0).build();
+}
+
+static Duration parse(String option, String text, Output output) {
     Duration interval = Durations.parse(text);
     if (interval.toSeconds() < 1 || interval.toDays() > 366) {
       throw ErrorCode.INVALID_ARGUMENT.exception(

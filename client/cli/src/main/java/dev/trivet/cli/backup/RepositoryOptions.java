@@ -1,5 +1,9 @@
 package dev.trivet.cli.backup;
 
+import java.util.ArrayList;
+import java.util.Map;
+import dev.trivet.backup.storage.SshCredentials;
+import java.util.TreeMap;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
@@ -31,7 +35,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that locate and unlock a repository. */
-final class RepositoryOptions {
+public final class RepositoryOptions {
   private static final int MIN_KEY_CHARS = 16;
   private static final Pattern S3 =
       Pattern.compile("(?i:s3)://([A-Za-z0-9][A-Za-z0-9._-]*)(?:/+(.*?))?/*");
@@ -134,7 +138,32 @@ final class RepositoryOptions {
     }
   }
 
-  Repository.Options options(Progress progress) {
+  
+
+/** Passes these options on to a command that runs on another machine. */
+ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
+String text = InputText.trim(location);
+List<String> arguments = new ArrayList<>(command);
+arguments.addAll(List.of("--repo=" + text, "--repo-bandwidth=" + bandwidth, "--repo-lock-wait=" + lockWait));
+Map<String, String> files = new TreeMap<>();
+files.put("repo-key-file", keyFile == null ? "" : passphrase(keyFile));
+if (SftpLocation.isUrl(text)) {
+SshCredentials credentials = ssh.credentials();
+files.put("repo-known-hosts", credentials.knownHosts());
+files.put("repo-ssh-key", credentials.privateKey());
+files.put("repo-ssh-password-file", credentials.password());
+} else if (S3.matcher(text).matches()) {
+S3KeyOptions.Key key = accessKey.key();
+arguments.addAll(List.of("--repo-endpoint=" + endpointUri(), "--region=" + key.region(), "--access-key-id=" + key.id()));
+files.put("secret-key-file", key.secret());
+} else {
+throw ErrorCode.INVALID_ARGUMENT.exception("a service may run on any server, so --repo must be s3://BUCKET/PREFIX or sftp://USER@HOST/PATH");
+}
+files.values().removeIf(String::isEmpty);
+return new ServiceCommand(arguments, files);
+}
+
+Repository.Options options(Progress progress) {
     RateLimit limit = new RateLimit(Quantities.rate("--repo-bandwidth", bandwidth, progress::note));
     return new Repository.Options(
         keyFile == null ? null : passphrase(keyFile), limit, Durations.parse(lockWait), progress);

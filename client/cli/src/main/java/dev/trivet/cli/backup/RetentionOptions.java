@@ -1,5 +1,7 @@
 package dev.trivet.cli.backup;
 
+import java.util.List;
+import java.util.stream.Stream;
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.cli.options.TypedValues;
 import dev.trivet.errors.ErrorCode;
@@ -8,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that say which backups a prune keeps. */
-final class RetentionOptions implements OfOneCommand {
+public final class RetentionOptions implements OfOneCommand {
   @Option(
       names = {"--keep-last", "--keep"},
       paramLabel = "N",
@@ -47,7 +49,12 @@ final class RetentionOptions implements OfOneCommand {
     return new Retention(count(last), count(hourly), count(daily), count(weekly), count(monthly));
   }
 
-  private static int count(@Nullable Integer given) {
+  /** The same options, for another command. */
+List<String> arguments() {
+return Stream.of("--keep-last=" + count(last), "--keep-hourly=" + count(hourly), "--keep-daily=" + count(daily), "--keep-weekly=" + count(weekly), "--keep-monthly=" + count(monthly)).filter(option -> !option.endsWith("=0")).toList();
+}
+
+private static int count(@Nullable Integer given) {
     if (given != null && given < 1) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a --keep option must be at least 1, got " + given);

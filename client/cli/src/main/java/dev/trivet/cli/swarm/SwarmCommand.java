@@ -11,6 +11,8 @@ import picocli.CommandLine.Command;
       SwarmInstallCommand.class,
       SwarmStatusCommand.class,
       SwarmUpgradeCommand.class,
+RepositoryServiceCommand.Backup.class,
+RepositoryServiceCommand.Standby.class,
       SwarmAddNodeCommand.class,
       SwarmReplaceCommand.class,
       SwarmRotateCommand.class,

@@ -1,7 +1,7 @@
 // The frame around every page: navigation, the cluster's health and the user.
 import { h } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { logOut } from "../lib/cluster.js";
+import { isStandby, logOut } from "../lib/cluster.js";
 import { href, route } from "../lib/router.js";
 import { toggleTheme } from "../lib/theme.js";
 import { IconButton, Name } from "./basics.js";
@@ -80,6 +80,15 @@ export function Shell({ section, overview, error, children }) {
               ...overview.verdict,
               hasLink: overview.isAdmin && section !== "maintenance",
             })),
+      isStandby(overview.status.standby) &&
+        h(
+          "p",
+          { class: "notice accent" },
+          "This cluster is a read-only standby. ",
+          overview.isAdmin &&
+            section !== "maintenance" &&
+            h("a", { href: href("maintenance") }, "See its lag"),
+        ),
       children,
     ),
   );

@@ -14,6 +14,9 @@ const TIMEOUT_MILLIS = 10_000;
  */
 export const cluster = new Store({});
 
+/** @param {import("./api.js").Message} [standby] the field of the cluster's status */
+export const isStandby = (standby) => Boolean(standby) && standby.phase !== "PROMOTED";
+
 let timer;
 let latestPoll = 0;
 

@@ -19,6 +19,7 @@ const BACKUPS_PER_PAGE = 10;
 const HISTORY_LEVEL = 3;
 const MAX_NAME = { VOLUME: 255, BUCKET: 63 };
 const SUFFIX = "-restored";
+const SFTP = "sftp://";
 
 const COLUMNS = [
   {
@@ -93,6 +94,49 @@ export function LastBackup({ last, lastSuccess, running }) {
   );
 }
 
+/** @param {Message} props a BackupStatus */
+export function BackupSchedule({ schedule, verification }) {
+  const every = (millis) => (millis > 0 ? `Every ${duration(millis / 1000)}` : "Not scheduled");
+  const repository = schedule?.location || verification?.location;
+  return h(
+    Card,
+    { title: "Schedule and verification" },
+    verification?.error &&
+      h(
+        "p",
+        { class: "notice critical" },
+        "The last verification failed: ",
+        h(Name, { text: verification.error }),
+      ),
+    h(Facts, {
+      items: [
+        [
+          "Backups",
+          schedule
+            ? every(schedule.intervalMillis)
+            : ["Expected daily. ", h("code", null, "trivet swarm backup"), " schedules them."],
+        ],
+        repository && ["Repository", h(Name, { text: repository })],
+        ["Verification", every(schedule?.verifyIntervalMillis)],
+        [
+          "Last verified",
+          verification
+            ? [
+                h(Time, { millis: verification.endedMillis }),
+                " ",
+                h(
+                  Badge,
+                  { tone: verification.error ? "critical" : "ok" },
+                  verification.error ? "Failed" : "Intact",
+                ),
+              ]
+            : "Never",
+        ],
+      ].filter(Boolean),
+    }),
+  );
+}
+
 /** @param {{featureLevel: number}} props */
 export function BackupHistory({ featureLevel }) {
   const loaded = useLoad(async () => (await call("Backups/ListHistory")).backups, [], POLL_MILLIS);
@@ -123,12 +167,23 @@ function restoreCommand({ id, location: repository, endpoint, isEncrypted }, sec
   const options = [
     ["repo", repository],
     endpoint && ["repo-endpoint", endpoint],
+    repository.startsWith(SFTP) && ["repo-ssh-key", "SSH_KEY"],
     isEncrypted && ["repo-key-file", "KEY_FILE"],
     section && [section.kind.toLowerCase(), section.name],
     section && ["as", section.name.slice(0, MAX_NAME[section.kind] - SUFFIX.length) + SUFFIX],
   ];
   const words = options.filter(Boolean).flatMap(([option, value]) => [`--${option}`, value]);
   return shellLine(["trivet", "backup", "restore", id, ...words]);
+}
+
+/** @param {Message} backup a BackupRecord */
+function accessNote({ location: repository, endpoint }) {
+  if (repository.startsWith(SFTP)) {
+    return "Replace SSH_KEY with your private key's file. The server must be in ~/.ssh/known_hosts.";
+  }
+  return endpoint
+    ? "Set the S3 access key and region as for the backup."
+    : "The directory is on the machine that made the backup.";
 }
 
 /** @param {{backup: Message}} props a BackupRecord */
@@ -143,9 +198,7 @@ function Restore({ backup }) {
       ? "It is restored under a new name, and nothing is overwritten."
       : "Run it against a new, empty cluster.",
     backup.isEncrypted && "Replace KEY_FILE with the file that holds the repository's key.",
-    backup.endpoint
-      ? "Set the S3 access key and region as for the backup."
-      : "The directory is on the machine that made the backup.",
+    accessNote(backup),
   ];
   return [
     backup.isIncomplete &&

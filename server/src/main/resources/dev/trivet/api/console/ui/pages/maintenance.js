@@ -6,9 +6,11 @@ import { Empty, whenLoaded } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { isDamage } from "../components/verdict.js";
 import { call } from "../lib/api.js";
+import { isStandby } from "../lib/cluster.js";
 import { count, size } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
-import { BackupHistory, LastBackup } from "./backups.js";
+import { BackupHistory, BackupSchedule, LastBackup } from "./backups.js";
+import { Standby } from "./standby.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
@@ -49,8 +51,10 @@ const MEMBER_COLUMNS = [
 /** @param {{overview: Message}} props */
 export function MaintenancePage({ overview }) {
   const isDamaged = overview.verdict.findings.some(isDamage);
+  const { backup, standby } = overview.status;
   const backups = [
-    h(LastBackup, overview.status.backup ?? {}),
+    h(LastBackup, backup ?? {}),
+    h(BackupSchedule, backup ?? {}),
     h(BackupHistory, { featureLevel: overview.status.featureLevel }),
   ];
   return [
@@ -60,7 +64,8 @@ export function MaintenancePage({ overview }) {
     }),
     // The verdict links here for the list of what is lost, so that comes first.
     isDamaged && h(Scrub, { isDamaged }),
-    backups,
+    standby && h(Standby, { standby }),
+    (backup || !isStandby(standby)) && backups,
     !isDamaged && h(Scrub),
   ];
 }
