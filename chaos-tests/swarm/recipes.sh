@@ -47,12 +47,15 @@ END
   "${outside[@]}" blob cp --create-bucket "$home/LICENSE" trivet:backups/other
   mapfile -t variables < <("${outside[@]}" access-key create backup | grep ^AWS_)
   variables+=("TRIVET_ENDPOINTS=$TRIVET_ENDPOINTS" "TRIVET_STACK_IMAGE=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet-driver_agent)")
-  for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Keys only' 'Back up on a schedule'; do
+  for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Keys only' 'Back up on a schedule' 'With a stack file'; do
     printed $page "$heading"
   done | sed "s|https://s3.example.com|$endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
   shell_on 1 <<<'cmp {files,restored}/conf/app.ini; trivet backup verify --repo /srv/root/backups --repo-key-file backup.key' ||
     fail "the commands' files are not on the server"
   within 120 "the scheduled backup has run" eval "[[ \$(on 1 service logs trivet-backup_backup 2>&1) == *s3://backups/production* ]]"
+  within 180 "the cluster knows the schedule and a verification" eval "[[ \$(wrapped cluster status) == *'expected every 6h'*'last verification'*intact* ]]"
+  within 180 "that service has made a backup" eval "[[ \$(on 1 service logs trivet-backups 2>&1) == *'backups remain'* ]]"
+  succeeds backup --remove
   on 1 stack rm trivet-backup
   on 1 secret rm trivet-backup-{password,key,s3}-1
 

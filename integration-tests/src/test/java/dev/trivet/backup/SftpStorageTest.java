@@ -9,8 +9,6 @@ import dev.trivet.backup.storage.SftpLocation;
 import dev.trivet.backup.storage.SftpStorage;
 import dev.trivet.backup.storage.SshCredentials;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.foreign.ForeignProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,98 +17,51 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.apache.sshd.common.config.keys.KeyUtils;
+import org.apache.sshd.common.config.keys.PublicKeyEntry;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** SFTP repositories on OpenSSH's server. */
+/** SFTP repositories on a server in this process. SftpStorageIT uses OpenSSH's, and keys. */
 @Tag("system")
 final class SftpStorageTest {
   private final Path directory;
-  private final SshServer server;
+  private final EmbeddedSftpServer server;
 
-  SftpStorageTest(@TempDir Path directory) throws Exception {
+  SftpStorageTest(@TempDir Path directory) throws IOException {
     this.directory = directory;
-    this.server = new SshServer(directory);
+    this.server = new EmbeddedSftpServer(directory);
   }
 
   @AfterEach
-  void close() {
+  void close() throws IOException {
     server.close();
   }
 
   @Test
-  void filesAreStoredAsInADirectoryThoughConnectionsAreLost() throws Exception {
-    byte[] bytes = new byte[(4 << 20) + 3];
-    new Random(1).nextBytes(bytes);
-    Path root = directory.resolve("new/my repo");
-    try (Storage storage = open(server.knownHost("host-ed25519"), "client", "")) {
-      assertThat(storage.get("config")).isNull();
-      assertThat(names(storage)).isEmpty();
-      storage.delete("absent");
-      Workers.forEach(
-          List.of(1, 2, 3, 4),
-          i -> {
-            storage.put("data/0" + i + "/file", bytes);
-            if (i == 1) {
-              server.dropConnections();
-            }
-          });
-      storage.put("data/02/file", new byte[0]);
-      storage.delete("data/03/file");
-      storage.sync();
-      server.dropConnections();
-
-      assertThat(storage.get("data/04/file")).isEqualTo(bytes);
-      assertThat(storage.get("data/02/file")).isEmpty();
-      assertThat(storage.get("data/01/file", 70_001, 99_999))
-          .isEqualTo(Arrays.copyOfRange(bytes, 70_001, 170_000));
-      assertThat(storage.get("data/01/file", 4 << 20, 10)).hasSize(3);
-      assertThat(storage.get("data/01/file", 5 << 20, 10)).isEmpty();
-      assertThat(root.resolve("data/03/file")).doesNotExist();
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)))
-          .isEqualTo("rwx------");
-      for (int i = 0; i < 4300; i++) {
-        Files.createFile(root.resolve("data/03/" + i));
-      }
-      assertThat(names(storage)).isEqualTo(names(new DirectoryStorage(root)));
+  void filesAreStoredAsInADirectoryThoughConnectionsAreLost() throws IOException {
+    try (Storage storage = open(server.knownHost(), server.password)) {
+      checkStorage(storage, directory.resolve("repo"), server::dropConnections);
     }
   }
 
   @Test
-  void onlyAListedHostKeyIsAccepted() throws Exception {
-    String listed = server.knownHost("host-ecdsa");
-    assertFails("", "client", "", "is not known");
-    assertFails(listed.replaceFirst("]:\\d+", "]:1"), "client", "", "is not known");
-    assertFails(server.knownHost("client"), "client", "", "differs");
-    assertFails(listed + "@revoked " + listed, "client", "", "is revoked");
-    assertThat(directory.resolve("sshd.log")).content().doesNotContain("Accepted");
+  void thePasswordIsSentOnlyToAListedServer() throws Exception {
+    String listed = server.knownHost();
+    String otherKey =
+        PublicKeyEntry.toString(KeyUtils.generateKeyPair("ssh-ed25519", 256).getPublic());
+    assertFails("", "is not known");
+    assertFails(listed.replaceFirst(" .*", " " + otherKey), "differs");
+    assertFails(listed + "@revoked " + listed, "is revoked");
+    assertThat(server.logins).hasValue(0);
 
-    Path hashed = Files.writeString(directory.resolve("hashed"), listed);
-    assertThat(
-            new ProcessBuilder(
-                    ForeignProgram.SSH_KEYGEN.require().toString(), "-H", "-f", hashed.toString())
-                .start()
-                .waitFor())
-        .isZero();
-    write("# comment\r\nnonsense\r\n" + Files.readString(hashed), "client", "");
+    assertFails("nonsense\n" + listed, "rejected the key or password");
   }
 
   @Test
-  void aKeyNeedsItsPassphraseAndTheServersConsent() throws Exception {
-    String listed = server.knownHost("host-ed25519");
-    Path key = server.newKey("locked", "rsa", "a passphrase");
-    assertFails(listed, "locked", "", "needs its passphrase");
-    assertFails(listed, "locked.pub", "", "not a private key");
-    assertFails(listed, "locked", "a passphrase", "rejected the key");
-
-    server.authorize(key);
-    write(listed, "locked", "a passphrase");
-  }
-
-  @Test
-  void aMalformedLocationIsRejectedWithoutShowingItsPassword() {
+  void aMalformedLocationIsRejectedWithoutShowingItsPassword() throws IOException {
     for (String url :
         List.of(
             "sftp://me:hunter2@127.0.0.1/a",
@@ -127,22 +78,49 @@ final class SftpStorageTest {
         .contains("no backup repository at sftp://");
   }
 
-  private void assertFails(String knownHosts, String key, String passphrase, String message) {
-    assertThatThrownBy(() -> write(knownHosts, key, passphrase))
-        .isInstanceOf(TrivetException.class)
-        .hasMessageContaining(message);
-  }
-
-  private void write(String knownHosts, String key, String passphrase) throws IOException {
-    try (Storage storage = open(knownHosts, key, passphrase)) {
-      storage.put("config", new byte[1]);
+  private void assertFails(String knownHosts, String message) {
+    try (Storage storage = open(knownHosts, "wrong")) {
+      assertThatThrownBy(() -> storage.get("config")).hasMessageContaining(message);
     }
   }
 
-  private Storage open(String knownHosts, String key, String passphrase) throws IOException {
+  private Storage open(String knownHosts, String password) {
     return new SftpStorage(
-        SftpLocation.parse(server.url(directory + "/new/my repo")),
-        new SshCredentials(knownHosts, Files.readString(directory.resolve(key)), passphrase));
+        SftpLocation.parse(server.url()), new SshCredentials(knownHosts, "", password));
+  }
+
+  static void checkStorage(Storage storage, Path root, Runnable disconnect) throws IOException {
+    byte[] bytes = new byte[(4 << 20) + 3];
+    new Random(1).nextBytes(bytes);
+    assertThat(storage.get("config")).isNull();
+    assertThat(names(storage)).isEmpty();
+    storage.delete("absent");
+    Workers.forEach(
+        List.of(1, 2, 3, 4),
+        i -> {
+          storage.put("data/0" + i + "/file", bytes);
+          if (i == 1) {
+            disconnect.run();
+          }
+        });
+    storage.put("data/02/file", new byte[0]);
+    storage.delete("data/03/file");
+    storage.sync();
+    disconnect.run();
+
+    assertThat(storage.get("data/04/file")).isEqualTo(bytes);
+    assertThat(storage.get("data/02/file")).isEmpty();
+    assertThat(storage.get("data/01/file", 70_001, 99_999))
+        .isEqualTo(Arrays.copyOfRange(bytes, 70_001, 170_000));
+    assertThat(storage.get("data/01/file", 4 << 20, 10)).hasSize(3);
+    assertThat(storage.get("data/01/file", 5 << 20, 10)).isEmpty();
+    assertThat(root.resolve("data/03/file")).doesNotExist();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)))
+        .isEqualTo("rwx------");
+    for (int i = 0; i < 4300; i++) {
+      Files.createFile(root.resolve("data/03/" + i));
+    }
+    assertThat(names(storage)).isEqualTo(names(new DirectoryStorage(root)));
   }
 
   private static List<String> names(Storage storage) {

@@ -38,7 +38,7 @@ final class StandbyDrillIT {
     Path key = Files.writeString(directory.resolve("key"), "the key of the standby drill\n");
     try (TestCluster standby = new TestCluster(directory.resolve("standby"), 1)) {
       Process follower;
-      try (SshServer ssh = new SshServer(directory.resolve("ssh"));
+      try (OpenSshServer ssh = new OpenSshServer(directory.resolve("ssh"));
           TestCluster primary = new TestCluster(directory.resolve("primary"), 3)) {
         follower =
             followUnderLoad(

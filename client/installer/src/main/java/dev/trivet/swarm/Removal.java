@@ -51,8 +51,10 @@ public final class Removal {
     if (!progress.isDryRun()) {
       HelperTask.removeAbandoned(session);
     }
-    for (RepositoryServices.Kind kind : RepositoryServices.Kind.values()) { new RepositoryServices(session).remove(kind, deletesData); }
-removeStack(Deployment.DRIVER_STACK, daemons.values());
+    for (RepositoryServices.Kind kind : RepositoryServices.Kind.values()) {
+      new RepositoryServices(session).remove(kind, deletesData);
+    }
+    removeStack(Deployment.DRIVER_STACK, daemons.values());
     daemons.forEach(
         (server, daemon) ->
             progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));

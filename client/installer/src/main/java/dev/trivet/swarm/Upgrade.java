@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code trivet swarm upgrade}: the nodes one at a time, then the drivers and the backup and standby services, then the feature level.
- * Only the image changes, so whatever the operator has set on the services stays.
+ * {@code trivet swarm upgrade}: the nodes one at a time, then the drivers and the backup and
+ * standby services, then the feature level. Only the image changes, so whatever the operator has
+ * set on the services stays.
  */
 public final class Upgrade {
   private Upgrade() {}
@@ -44,7 +45,7 @@ public final class Upgrade {
               "update the volume drivers", () -> session.swarm().update(Deployment.AGENT, change));
           new Drivers(session).await(_ -> true);
         }
-new RepositoryServices(session).update(change);
+        new RepositoryServices(session).update(change);
       } catch (TrivetException e) {
         throw e.code()
             .exception(

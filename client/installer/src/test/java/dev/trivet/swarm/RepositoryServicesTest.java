@@ -1,70 +1,100 @@
 package dev.trivet.swarm;
 
-import org.junit.jupiter.api.AfterEach;
-import dev.trivet.swarm.docker.DaemonAddress;
-import java.time.Duration;
-import java.io.IOException;
-import dev.trivet.swarm.docker.Json;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import dev.trivet.swarm.docker.Service;
-import java.util.Set;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.trivet.swarm.RepositoryServices.Kind;
+import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 final class RepositoryServicesTest {
-private static final String NODE = """
+  private static final String NODE =
+      """
     {"Spec": {"TaskTemplate": {"ContainerSpec": {"Image": "old", "Env": ["TRIVET_HOST=10.0.0.1"],
       "Secrets": [{"File": {"Name": "ca.pem"}, "SecretName": "trivet-ca-1"}]}}}}""";
 
-private final FakeManager manager;
-private final Session session;
-private final RepositoryServices services;
+  private final FakeManager manager;
+  private final Session session;
+  private final RepositoryServices services;
 
-RepositoryServicesTest(@TempDir Path directory) throws IOException {
-manager = new FakeManager(directory.resolve("socket"));
-session = new Session(new Session.Options(DaemonAddress.parse("unix://" + directory.resolve("socket")), Map.of(), "", null, directory), new Progress(_ -> {}, Duration.ofMinutes(1), false));
-services = new RepositoryServices(session);
-session.swarm().createSecret("trivet-ca-1", "certificate");
-}
+  RepositoryServicesTest(@TempDir Path directory) throws IOException {
+    manager = new FakeManager(directory.resolve("socket"));
+    session =
+        new Session(
+            new Session.Options(
+                DaemonAddress.parse("unix://" + directory.resolve("socket")),
+                Map.of(),
+                "",
+                null,
+                directory),
+            new Progress(_ -> {}, Duration.ofMinutes(1), false));
+    services = new RepositoryServices(session);
+    session.swarm().createSecret("trivet-ca-1", "certificate");
+  }
 
-@AfterEach void close() throws IOException { try (manager) { session.close(); } }
+  @AfterEach
+  void close() throws IOException {
+    try (manager) {
+      session.close();
+    }
+  }
 
-@Test void aServiceIsReconfiguredUpgradedAndRemovedWithItsSecrets() {
-deploy("--every=6h");
-String firstKey = service().secret("repo-key-file");
-deploy("--every=1h");
-services.update(service -> service.setImage("new", "new"));
-services.useHosts(List.of("10.0.0.9"));
+  @Test
+  void aServiceIsReconfiguredUpgradedAndRemovedWithItsSecrets() {
+    deploy("--every=6h");
+    String firstKey = service().secret("repo-key-file");
+    deploy("--every=1h");
+    services.update(service -> service.setImage("new", "new"));
+    services.useHosts(List.of("10.0.0.9"));
 
-assertThat(service().container().texts("Args")).containsExactly("--every=1h", "--cacert=/run/secrets/cacert", "--repo-key-file=/run/secrets/repo-key-file");
-assertThat(service().image()).isEqualTo("new");
-assertThat(service().variable("TRIVET_ENDPOINTS")).isEqualTo("10.0.0.9:2379");
-assertThat(service().json().toString()).doesNotContain("hunter2");
-assertThat(session.swarm().secrets()).containsOnlyKeys("trivet-ca-1", service().secret("repo-key-file")).doesNotContainKey(firstKey);
+    assertThat(service().container().texts("Args"))
+        .containsExactly(
+            "--every=1h",
+            "--cacert=/run/secrets/cacert",
+            "--repo-key-file=/run/secrets/repo-key-file");
+    assertThat(service().image()).isEqualTo("new");
+    assertThat(service().variable("TRIVET_ENDPOINTS")).isEqualTo("10.0.0.9:2379");
+    assertThat(service().json().toString()).doesNotContain("hunter2");
+    assertThat(session.swarm().secrets())
+        .containsOnlyKeys("trivet-ca-1", service().secret("repo-key-file"))
+        .doesNotContainKey(firstKey);
 
-services.remove(Kind.BACKUP, true);
-assertThat(manager.objects).containsOnlyKeys("/secrets/trivet-ca-1");
-}
+    services.remove(Kind.BACKUP, true);
+    assertThat(manager.objects).containsOnlyKeys("/secrets/trivet-ca-1");
+  }
 
-@Test void anOperatorsServiceOfTheSameNameIsNeverChanged() {
-var _ = session.swarm().create(Json.parse(NODE).at("Spec").put("Name", "trivet-backups"));
-Map<String, Json> before = Map.copyOf(manager.objects);
+  @Test
+  void anOperatorsServiceOfTheSameNameIsNeverChanged() {
+    var _ = session.swarm().create(Json.parse(NODE).at("Spec").put("Name", "trivet-backups"));
+    Map<String, Json> before = Map.copyOf(manager.objects);
 
-assertThatThrownBy(() -> deploy("--every=1h")).hasMessageContaining("did not create");
-services.useHosts(List.of("10.0.0.9"));
-services.remove(Kind.BACKUP, true);
+    assertThatThrownBy(() -> deploy("--every=1h")).hasMessageContaining("did not create");
+    services.useHosts(List.of("10.0.0.9"));
+    services.remove(Kind.BACKUP, true);
 
-assertThat(manager.objects).isEqualTo(before);
-}
+    assertThat(manager.objects).isEqualTo(before);
+  }
 
-private void deploy(String argument) {
-Service node = new Service(Json.parse(NODE));
-services.deploy(Kind.BACKUP, new Deployment(List.of(), Map.of(1, node, 2, node, 3, node), null, Set.of()), List.of(argument), Map.of("repo-key-file", "hunter2"));
-}
+  private void deploy(String argument) {
+    Service node = new Service(Json.parse(NODE));
+    services.deploy(
+        Kind.BACKUP,
+        new Deployment(List.of(), Map.of(1, node, 2, node, 3, node), null, Set.of()),
+        List.of(argument),
+        Map.of("repo-key-file", "hunter2"));
+  }
 
-private Service service() { return session.swarm().service("trivet-backups"); }
+  private Service service() {
+    return session.swarm().service("trivet-backups");
+  }
 }

@@ -55,8 +55,10 @@ public final class BackupRuns {
     if (update.hasHistory()) {
       return BackupHistory.update(context, update.getHistory());
     }
-    if (update.hasSchedule() || update.hasVerification()) { return BackupSchedules.update(context, update); }
-if (update.getResult().getSerializedSize() > MAX_RESULT_BYTES) {
+    if (update.hasSchedule() || update.hasVerification()) {
+      return BackupSchedules.update(context, update);
+    }
+    if (update.getResult().getSerializedSize() > MAX_RESULT_BYTES) {
       return EntryContext.refuse(
           ErrorCode.INVALID_ARGUMENT, "a backup's result has at most 4,096 bytes");
     }

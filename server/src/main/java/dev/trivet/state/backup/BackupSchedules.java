@@ -1,36 +1,48 @@
 package dev.trivet.state.backup;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupStatus;
-import dev.trivet.proto.log.Done;
-import dev.trivet.state.entry.EntryContext;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.backup.RunUpdate;
+import dev.trivet.proto.log.Done;
+import dev.trivet.proto.log.Outcome;
+import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Table;
+
 /** How often backups are expected, and the last verification, as commands have reported them. */
 final class BackupSchedules {
-// The limits are part of the log's format.
-private static final int MAX_BYTES = 8 << 10;
-private static final long MAX_INTERVAL_MILLIS = 367 * 24 * 3_600_000L;
+  // The limits are part of the log's format.
+  private static final int MAX_BYTES = 8 << 10;
+  private static final long MAX_INTERVAL_MILLIS = 367 * 24 * 3_600_000L;
 
-private BackupSchedules() {}
+  private BackupSchedules() {}
 
-static Outcome update(EntryContext context, RunUpdate update) {
-BackupSchedule schedule = update.getSchedule();
-if (update.getSerializedSize() > MAX_BYTES || Long.compareUnsigned(schedule.getIntervalMillis(), MAX_INTERVAL_MILLIS) > 0 || Long.compareUnsigned(schedule.getVerifyIntervalMillis(), MAX_INTERVAL_MILLIS) > 0) {
-return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a schedule or verification has at most 8 KiB, and intervals of at most a year");
-}
-BackupStatus.Builder status = BackupRuns.results(context.rows()).toBuilder();
-if (update.hasVerification()) { status.setVerification(update.getVerification().toBuilder().setEndedMillis(context.timeMillis())); }
-else if (schedule.getIntervalMillis() == 0) { status.clearSchedule().clearVerification(); }
-else {
-BackupSchedule former = status.getSchedule();
-// A restart must not postpone the warning about a verification that never ends.
-boolean isSame = former.toBuilder().clearSinceMillis().clearReportedMillis().build().equals(schedule);
-status.setSchedule(schedule.toBuilder().setSinceMillis(isSame ? former.getSinceMillis() : context.timeMillis()).setReportedMillis(context.timeMillis()));
-}
-context.rows().put(Table.BACKUP, BackupRuns.STATUS, status.build().toByteArray());
-return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
-}
+  static Outcome update(EntryContext context, RunUpdate update) {
+    BackupSchedule schedule = update.getSchedule();
+    if (update.getSerializedSize() > MAX_BYTES
+        || Long.compareUnsigned(schedule.getIntervalMillis(), MAX_INTERVAL_MILLIS) > 0
+        || Long.compareUnsigned(schedule.getVerifyIntervalMillis(), MAX_INTERVAL_MILLIS) > 0) {
+      return EntryContext.refuse(
+          ErrorCode.INVALID_ARGUMENT,
+          "a schedule or verification has at most 8 KiB, and intervals of at most a year");
+    }
+    BackupStatus.Builder status = BackupRuns.results(context.rows()).toBuilder();
+    if (update.hasVerification()) {
+      status.setVerification(
+          update.getVerification().toBuilder().setEndedMillis(context.timeMillis()));
+    } else if (schedule.getIntervalMillis() == 0) {
+      status.clearSchedule().clearVerification();
+    } else {
+      BackupSchedule former = status.getSchedule();
+      // A restart must not postpone the warning about a verification that never ends.
+      boolean isSame =
+          former.toBuilder().clearSinceMillis().clearReportedMillis().build().equals(schedule);
+      status.setSchedule(
+          schedule.toBuilder()
+              .setSinceMillis(isSame ? former.getSinceMillis() : context.timeMillis())
+              .setReportedMillis(context.timeMillis()));
+    }
+    context.rows().put(Table.BACKUP, BackupRuns.STATUS, status.build().toByteArray());
+    return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
+  }
 }

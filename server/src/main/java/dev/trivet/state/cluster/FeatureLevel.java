@@ -75,8 +75,10 @@ public final class FeatureLevel {
     if (command.getCreateVolume().hasClaim() || command.getUpdateVolume().hasClaim()) {
       return LARGE_DATA;
     }
-    if (command.getBackupRun().hasSchedule() || command.getBackupRun().hasVerification()) { return LARGE_DATA; }
-if (usesSnapshots(command)) {
+    if (command.getBackupRun().hasSchedule() || command.getBackupRun().hasVerification()) {
+      return LARGE_DATA;
+    }
+    if (usesSnapshots(command)) {
       return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
     }
     return switch (command.getKindCase()) {

@@ -1,7 +1,5 @@
 package dev.trivet.api.health;
 
-import dev.trivet.proto.standby.internal.StandbyStatus;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.health.ClusterVerdict.Alarms;
@@ -10,7 +8,9 @@ import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
+import dev.trivet.proto.standby.internal.StandbyStatus;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,25 +100,53 @@ final class ClusterVerdictTest {
   }
 
   @ParameterizedTest
-@CsvSource({"1, 2, 1,", "1, 3, 1, BACKUP_OLD", "168, 170, 1,", "168, 171, 1, BACKUP_OLD", "1, 1, 8,", "1, 1, 9, BACKUP_UNVERIFIED"})
-void aScheduleSetsHowOldBackupsAndVerificationsMayBe(int everyHours, int ageHours, int unverifiedDays, @Nullable String kind) {
-ClusterStatusResponse.Builder status = status("up up up");
-status.getBackupBuilder().getLastSuccessBuilder().setBeganMillis(NOW - Duration.ofHours(ageHours).toMillis());
-status.getBackupBuilder().getScheduleBuilder().setIntervalMillis(Duration.ofHours(everyHours).toMillis()).setVerifyIntervalMillis(Duration.ofDays(7).toMillis()).setSinceMillis(NOW - Duration.ofDays(unverifiedDays).toMillis());
+  @CsvSource({
+    "1, 2, 1,",
+    "1, 3, 1, BACKUP_OLD",
+    "168, 170, 1,",
+    "168, 171, 1, BACKUP_OLD",
+    "1, 1, 8,",
+    "1, 1, 9, BACKUP_UNVERIFIED"
+  })
+  void aScheduleSetsHowOldBackupsAndVerificationsMayBe(
+      int everyHours, int ageHours, int unverifiedDays, @Nullable String kind) {
+    ClusterStatusResponse.Builder status = status("up up up");
+    status
+        .getBackupBuilder()
+        .getLastSuccessBuilder()
+        .setBeganMillis(NOW - Duration.ofHours(ageHours).toMillis());
+    status
+        .getBackupBuilder()
+        .getScheduleBuilder()
+        .setIntervalMillis(Duration.ofHours(everyHours).toMillis())
+        .setVerifyIntervalMillis(Duration.ofDays(7).toMillis())
+        .setSinceMillis(NOW - Duration.ofDays(unverifiedDays).toMillis());
 
-assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList()).map(finding -> finding.getKind().name()).isEqualTo(Stream.ofNullable(kind).toList());
-}
+    assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList())
+        .map(finding -> finding.getKind().name())
+        .isEqualTo(Stream.ofNullable(kind).toList());
+  }
 
-@ParameterizedTest
-@CsvSource({"26, 11,", "27, 0, STANDBY_BEHIND", "1, 12, STANDBY_FAILED"})
-void aStandbyOfOneServerNeedsOnlyRecentDataAndItsFollower(int lagHours, int silentMinutes, @Nullable String kind) {
-ClusterStatusResponse.Builder status = status("up").clearBackup();
-status.getStandbyBuilder().setPhase(StandbyStatus.Phase.IDLE).setBackupId("id").setLagMillis(Duration.ofHours(lagHours).toMillis()).getFollowerBuilder().setIntervalMillis(60_000).setReportedMillis(NOW - Duration.ofMinutes(silentMinutes).toMillis());
+  @ParameterizedTest
+  @CsvSource({"26, 11,", "27, 0, STANDBY_BEHIND", "1, 12, STANDBY_FAILED"})
+  void aStandbyOfOneServerNeedsOnlyRecentDataAndItsFollower(
+      int lagHours, int silentMinutes, @Nullable String kind) {
+    ClusterStatusResponse.Builder status = status("up").clearBackup();
+    status
+        .getStandbyBuilder()
+        .setPhase(StandbyStatus.Phase.IDLE)
+        .setBackupId("id")
+        .setLagMillis(Duration.ofHours(lagHours).toMillis())
+        .getFollowerBuilder()
+        .setIntervalMillis(60_000)
+        .setReportedMillis(NOW - Duration.ofMinutes(silentMinutes).toMillis());
 
-assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList()).map(finding -> finding.getKind().name()).isEqualTo(Stream.ofNullable(kind).toList());
-}
+    assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList())
+        .map(finding -> finding.getKind().name())
+        .isEqualTo(Stream.ofNullable(kind).toList());
+  }
 
-/** The first three members vote. "124" is a holder set, and "123>4" one that n4 is receiving. */
+  /** The first three members vote. "124" is a holder set, and "123>4" one that n4 is receiving. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -1,8 +1,5 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.proto.backup.BackupVerification;
-import java.time.Duration;
-import java.util.Locale;
 import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Seconds;
@@ -17,10 +14,13 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.console.Verdict;
 import io.grpc.Deadline;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -144,13 +144,23 @@ final class ClusterStatusCommand implements Callable<Integer> {
       output.line("last successful backup: " + success.getBackupId() + ", ended " + endOf(success));
     }
     if (backup.hasSchedule()) {
-output.line("backups are expected every " + Duration.ofMillis(backup.getSchedule().getIntervalMillis()).toString().substring(2).toLowerCase(Locale.ROOT));
-}
-if (backup.hasVerification()) {
-BackupVerification check = backup.getVerification();
-output.line("last verification of %s at %s: %s".formatted(check.getLocation(), Instant.ofEpochSecond(check.getEndedMillis() / 1000), check.getError().isEmpty() ? "intact" : "FAILED: " + check.getError()));
-}
-if (backup.getRunning() > 0) {
+      output.line(
+          "backups are expected every "
+              + Duration.ofMillis(backup.getSchedule().getIntervalMillis())
+                  .toString()
+                  .substring(2)
+                  .toLowerCase(Locale.ROOT));
+    }
+    if (backup.hasVerification()) {
+      BackupVerification check = backup.getVerification();
+      output.line(
+          "last verification of %s at %s: %s"
+              .formatted(
+                  check.getLocation(),
+                  Instant.ofEpochSecond(check.getEndedMillis() / 1000),
+                  check.getError().isEmpty() ? "intact" : "FAILED: " + check.getError()));
+    }
+    if (backup.getRunning() > 0) {
       output.line("backups in progress: " + backup.getRunning());
     }
   }

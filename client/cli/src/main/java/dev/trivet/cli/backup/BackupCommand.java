@@ -1,8 +1,8 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.backup.ScheduleReport;
 import dev.trivet.backup.HistoryReport;
 import dev.trivet.backup.LostData;
+import dev.trivet.backup.ScheduleReport;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
@@ -37,7 +37,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = "Back up the cluster to a directory, S3 or SFTP, and restore it.",
-    subcommands = {BackupCreateCommand.class, BackupRestoreCommand.class, BackupExpectCommand.class},
+    subcommands = {
+      BackupCreateCommand.class,
+      BackupRestoreCommand.class,
+      BackupExpectCommand.class
+    },
     synopsisSubcommandLabel = "COMMAND")
 public final class BackupCommand {
   private static final String STILL_LISTED =
@@ -92,7 +96,7 @@ public final class BackupCommand {
       description = "Read every file of the backups and check it. Needs no cluster.",
       footer = {
         "Exits with 7 if a backup is damaged. -o value prints the IDs of the others.",
-"If --endpoints is set, the cluster's verdict learns of damage, and of a full check that passes.",
+        "If --endpoints is set, the cluster's verdict learns of damage, and of a full check that passes.",
         "Example: trivet backup verify --repo /mnt/backups"
       })
   int verify(
@@ -100,7 +104,7 @@ public final class BackupCommand {
       @Mixin RepositoryOptions repo,
       @Mixin S3KeyOptions accessKey,
       @Mixin Connection connection,
-@Option(
+      @Option(
               names = "--quick",
               description = "Check only that the files exist and have their sizes.")
           boolean isQuick,
@@ -126,14 +130,21 @@ public final class BackupCommand {
             output,
             repo,
             accessKey,
-            repository -> { VerifyReport result = new Verifier(repository, mode)
-                    .verify(
-                        stripped(ids).stream()
-                            .map(new BackupFinder(repository)::idOf)
-                            .distinct().toList());
-String error = ScheduleReport.errorOf(result);
-if (connection.hasEndpoints() && (!error.isEmpty() || (!isQuick && stripped(ids).isEmpty()))) { reportVerified(error, repository, connection); }
-return result; });
+            repository -> {
+              VerifyReport result =
+                  new Verifier(repository, mode)
+                      .verify(
+                          stripped(ids).stream()
+                              .map(new BackupFinder(repository)::idOf)
+                              .distinct()
+                              .toList());
+              String error = ScheduleReport.errorOf(result);
+              if (connection.hasEndpoints()
+                  && (!error.isEmpty() || (!isQuick && stripped(ids).isEmpty()))) {
+                reportVerified(error, repository, connection);
+              }
+              return result;
+            });
     if (report.getBackupsCount() == 0) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup");
     }
@@ -208,11 +219,14 @@ return result; });
   }
 
   private static void reportVerified(String error, Repository repository, Connection connection) {
-try (TrivetClient client = connection.connect()) { new ScheduleReport(client).verified(repository.storage(), error); }
-catch (TrivetException e) { repository.progress().note("the result was not recorded in the cluster: " + e.getMessage()); }
-}
+    try (TrivetClient client = connection.connect()) {
+      new ScheduleReport(client).verified(repository.storage(), error);
+    } catch (TrivetException e) {
+      repository.progress().note("the result was not recorded in the cluster: " + e.getMessage());
+    }
+  }
 
-/** The prune has succeeded even if this report fails. */
+  /** The prune has succeeded even if this report fails. */
   static void reportPruned(PruneReport report, Repository repository, Connection connection) {
     try (TrivetClient client = connection.connect()) {
       new HistoryReport(client, repository).pruned(report.getRemovedIdsList());

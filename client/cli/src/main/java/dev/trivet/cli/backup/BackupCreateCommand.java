@@ -1,7 +1,5 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.proto.backup.BackupSchedule;
-import java.util.Objects;
 import dev.trivet.backup.BackupTransfer;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.repository.Pruner;
@@ -14,11 +12,11 @@ import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
-import dev.trivet.client.Durations;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
 import java.nio.file.Path;
@@ -27,6 +25,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +46,6 @@ import picocli.CommandLine.Option;
 final class BackupCreateCommand implements Callable<Integer> {
   private static final Duration RETRY_DELAY = Duration.ofMinutes(5);
 
-
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
@@ -61,16 +59,26 @@ final class BackupCreateCommand implements Callable<Integer> {
           "Keep running, and back up now and at this interval. A failed backup is retried after five minutes.")
   private @Nullable String every;
 
-@Option(names = "--verify-every", paramLabel = "DURATION", description = "With --every: after a backup, read and check the repository if that was last done this long ago.")
-private @Nullable String verifyEvery;
+  @Option(
+      names = "--verify-every",
+      paramLabel = "DURATION",
+      description =
+          "With --every: after a backup, read and check the repository if that was last done this long ago.")
+  private @Nullable String verifyEvery;
 
   @Override
   public Integer call() throws InterruptedException {
     Retention retention = keep.retention();
     if (every == null) {
-if (verifyEvery != null) { throw ErrorCode.INVALID_ARGUMENT.exception("--verify-every needs --every; 'trivet backup verify' checks once"); }
-BackupSummary backup;
-try (Storage storage = storage()) { backup = backUp(storage); prune(storage, retention); }
+      if (verifyEvery != null) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "--verify-every needs --every; 'trivet backup verify' checks once");
+      }
+      BackupSummary backup;
+      try (Storage storage = storage()) {
+        backup = backUp(storage);
+        prune(storage, retention);
+      }
       if (backup.getLostExtents() > 0) {
         throw new CommandFailure(
             ErrorCode.DATA_LOST.exception(LostData.describe(backup) + "; all else is saved"),
@@ -78,24 +86,30 @@ try (Storage storage = storage()) { backup = backUp(storage); prune(storage, ret
       }
       return 0;
     }
-    BackupSchedule schedule = Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);
-Duration interval = Duration.ofMillis(schedule.getIntervalMillis());
-try (TerminalProgress progress = new TerminalProgress(output)) {
-// A command with unusable options must not announce a schedule.
-var _ = repo.options(progress); }
-ScheduledChecks checks = new ScheduledChecks(schedule, connection, output);
-while (true) {
+    BackupSchedule schedule =
+        Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);
+    Duration interval = Duration.ofMillis(schedule.getIntervalMillis());
+    try (TerminalProgress progress = new TerminalProgress(output)) {
+      // A command with unusable options must not announce a schedule.
+      var _ = repo.options(progress);
+    }
+    ScheduledChecks checks = new ScheduledChecks(schedule, connection, output);
+    while (true) {
       long began = System.nanoTime();
       Duration pause;
       try (Storage storage = storage()) {
-checks.announce(storage);
-BackupSummary backup = backUp(storage);
+        checks.announce(storage);
+        BackupSummary backup = backUp(storage);
         if (backup.getLostExtents() > 0) {
           output.hint(LostData.describe(backup));
         }
         checks.maybeVerify(storage, repo);
-if (checks.hasFailedVerification()) { output.hint("no backup is pruned until a verification passes"); } else { prune(storage, retention); }
-pause = interval.minusNanos(System.nanoTime() - began);
+        if (checks.hasFailedVerification()) {
+          output.hint("no backup is pruned until a verification passes");
+        } else {
+          prune(storage, retention);
+        }
+        pause = interval.minusNanos(System.nanoTime() - began);
       } catch (TrivetException e) {
         if (e.code() == ErrorCode.INVALID_ARGUMENT) {
           throw e;
@@ -108,41 +122,40 @@ pause = interval.minusNanos(System.nanoTime() - began);
   }
 
   /** The caller closes it. */
-private Storage storage() {
-Storage storage = repo.storage(accessKey);
-      if (storage instanceof DirectoryStorage) {
-        ContainerFiles.requirePersistent(Path.of(storage.location()));
-      }
-return storage;
-}
+  private Storage storage() {
+    Storage storage = repo.storage(accessKey);
+    if (storage instanceof DirectoryStorage) {
+      ContainerFiles.requirePersistent(Path.of(storage.location()));
+    }
+    return storage;
+  }
 
-private BackupSummary backUp(Storage storage) {
-      BackupSummary backup;
-      try (TerminalProgress progress = new TerminalProgress(output);
-          TrivetClient client = connection.connect()) {
-        backup = BackupTransfer.run(client, storage, repo.options(progress));
-      }
-      output.show(
-          () -> backup,
-          () -> List.of(backup.getId()),
-          () -> output.line(describe(backup, storage)));
-      if (storage.isTemporary()) {
-        output.hint(
-            "warning: %s is in memory or in a container's own file system, and goes with it; put the repository on a disk or in S3"
-                .formatted(storage.location()));
-      }
-      return backup;
-}
+  private BackupSummary backUp(Storage storage) {
+    BackupSummary backup;
+    try (TerminalProgress progress = new TerminalProgress(output);
+        TrivetClient client = connection.connect()) {
+      backup = BackupTransfer.run(client, storage, repo.options(progress));
+    }
+    output.show(
+        () -> backup, () -> List.of(backup.getId()), () -> output.line(describe(backup, storage)));
+    if (storage.isTemporary()) {
+      output.hint(
+          "warning: %s is in memory or in a container's own file system, and goes with it; put the repository on a disk or in S3"
+              .formatted(storage.location()));
+    }
+    return backup;
+  }
 
-private void prune(Storage storage, Retention retention) {
-if (!retention.keepsAll()) {
-        PruneReport pruned;
-        try (TerminalProgress progress = new TerminalProgress(output)) {
-          Repository repository = Repository.open(storage, repo.options(progress));
-          pruned = new Pruner(repository).prune(retention, Set.of());
-          BackupCommand.reportPruned(pruned, repository, connection);
-        }
-        output.hint(BackupCommand.describe(pruned, false)); }
+  private void prune(Storage storage, Retention retention) {
+    if (!retention.keepsAll()) {
+      PruneReport pruned;
+      try (TerminalProgress progress = new TerminalProgress(output)) {
+        Repository repository = Repository.open(storage, repo.options(progress));
+        pruned = new Pruner(repository).prune(retention, Set.of());
+        BackupCommand.reportPruned(pruned, repository, connection);
+      }
+      output.hint(BackupCommand.describe(pruned, false));
+    }
   }
 
   private static String describe(BackupSummary backup, Storage storage) {

@@ -1,37 +1,61 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.proto.backup.BackupSchedule;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.errors.ErrorCode;
-import java.util.List;
-import picocli.CommandLine.Mixin;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
-import dev.trivet.cli.output.Output;
 import dev.trivet.backup.ScheduleReport;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
-@Command(name = "expect", description = "Tell the verdict how often your own scheduler makes backups.",
-footer = {"'backup create --every' and 'swarm backup' do this by themselves.", "Example: trivet backup expect --every 1h --verify-every 7d"})
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.BackupSchedule;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "expect",
+    description = "Tell the verdict how often your own scheduler makes backups.",
+    footer = {
+      "'backup create --every' and 'swarm backup' do this by themselves.",
+      "Example: trivet backup expect --every 1h --verify-every 7d"
+    })
 final class BackupExpectCommand implements Callable<Integer> {
-@Mixin private final Connection connection = new Connection();
-@Mixin private final Output output = new Output();
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
 
-@Option(names = "--every", paramLabel = "DURATION", description = "The interval of the backups.")
-private @Nullable String every;
+  @Option(names = "--every", paramLabel = "DURATION", description = "The interval of the backups.")
+  private @Nullable String every;
 
-@Option(names = "--verify-every", paramLabel = "DURATION", description = "The interval of 'backup verify' (default: never).")
-private String verifyEvery = "0";
+  @Option(
+      names = "--verify-every",
+      paramLabel = "DURATION",
+      description = "The interval of 'backup verify' (default: never).")
+  private String verifyEvery = "0";
 
-@Option(names = "--reset", description = "Expect a daily backup again, and forget the last verification.")
-private boolean resets;
+  @Option(
+      names = "--reset",
+      description = "Expect a daily backup again, and forget the last verification.")
+  private boolean resets;
 
-@Override public Integer call() {
-if (resets == (every != null)) { throw ErrorCode.INVALID_ARGUMENT.exception("give either --every or --reset"); }
-BackupSchedule schedule = every == null ? BackupSchedule.getDefaultInstance() : Intervals.schedule(every, verifyEvery, output);
-try (TrivetClient client = connection.connect()) { new ScheduleReport(client).expect(schedule); }
-output.show(() -> schedule, List::of, () -> output.line("the verdict expects a backup every " + (every == null ? "day" : every.strip())));
-return 0;
-}
+  @Override
+  public Integer call() {
+    if (resets == (every != null)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give either --every or --reset");
+    }
+    BackupSchedule schedule =
+        every == null
+            ? BackupSchedule.getDefaultInstance()
+            : Intervals.schedule(every, verifyEvery, output);
+    try (TrivetClient client = connection.connect()) {
+      new ScheduleReport(client).expect(schedule);
+    }
+    output.show(
+        () -> schedule,
+        List::of,
+        () ->
+            output.line(
+                "the verdict expects a backup every " + (every == null ? "day" : every.strip())));
+    return 0;
+  }
 }

@@ -1,9 +1,9 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.BackupSchedule;
 import java.time.Duration;
 
 /** Parses the intervals of commands that keep running. */
@@ -13,13 +13,19 @@ final class Intervals {
 
   private Intervals() {}
 
-  /** @param verifyEvery "0" or "never" for no verification */
-static BackupSchedule schedule(String every, String verifyEvery, Output output) {
-boolean verifies = !verifyEvery.strip().matches("(?i)0[smhd]?|never");
-return BackupSchedule.newBuilder().setIntervalMillis(parse("--every", every, output).toMillis()).setVerifyIntervalMillis(verifies ? parse("--verify-every", verifyEvery, output).toMillis() : 0).build();
-}
+  /**
+   * @param verifyEvery "0" or "never" for no verification
+   */
+  static BackupSchedule schedule(String every, String verifyEvery, Output output) {
+    boolean verifies = !verifyEvery.strip().matches("(?i)0[smhd]?|never");
+    return BackupSchedule.newBuilder()
+        .setIntervalMillis(parse("--every", every, output).toMillis())
+        .setVerifyIntervalMillis(
+            verifies ? parse("--verify-every", verifyEvery, output).toMillis() : 0)
+        .build();
+  }
 
-static Duration parse(String option, String text, Output output) {
+  static Duration parse(String option, String text, Output output) {
     Duration interval = Durations.parse(text);
     if (interval.toSeconds() < 1 || interval.toDays() > 366) {
       throw ErrorCode.INVALID_ARGUMENT.exception(

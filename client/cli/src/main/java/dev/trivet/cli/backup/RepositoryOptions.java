@@ -1,9 +1,5 @@
 package dev.trivet.cli.backup;
 
-import java.util.ArrayList;
-import java.util.Map;
-import dev.trivet.backup.storage.SshCredentials;
-import java.util.TreeMap;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
@@ -11,6 +7,7 @@ import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.backup.storage.SftpLocation;
 import dev.trivet.backup.storage.SftpStorage;
+import dev.trivet.backup.storage.SshCredentials;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
@@ -26,8 +23,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -138,32 +138,36 @@ public final class RepositoryOptions {
     }
   }
 
-  
+  /** Passes these options on to a command that runs on another machine. */
+  ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
+    String text = InputText.trim(location);
+    List<String> arguments = new ArrayList<>(command);
+    arguments.addAll(
+        List.of("--repo=" + text, "--repo-bandwidth=" + bandwidth, "--repo-lock-wait=" + lockWait));
+    Map<String, String> files = new TreeMap<>();
+    files.put("repo-key-file", keyFile == null ? "" : passphrase(keyFile));
+    if (SftpLocation.isUrl(text)) {
+      SshCredentials credentials = ssh.credentials();
+      files.put("repo-known-hosts", credentials.knownHosts());
+      files.put("repo-ssh-key", credentials.privateKey());
+      files.put("repo-ssh-password-file", credentials.password());
+    } else if (S3.matcher(text).matches()) {
+      S3KeyOptions.Key key = accessKey.key();
+      arguments.addAll(
+          List.of(
+              "--repo-endpoint=" + endpointUri(),
+              "--region=" + key.region(),
+              "--access-key-id=" + key.id()));
+      files.put("secret-key-file", key.secret());
+    } else {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a service may run on any server, so --repo must be s3://BUCKET/PREFIX or sftp://USER@HOST/PATH");
+    }
+    files.values().removeIf(String::isEmpty);
+    return new ServiceCommand(arguments, files);
+  }
 
-/** Passes these options on to a command that runs on another machine. */
-ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
-String text = InputText.trim(location);
-List<String> arguments = new ArrayList<>(command);
-arguments.addAll(List.of("--repo=" + text, "--repo-bandwidth=" + bandwidth, "--repo-lock-wait=" + lockWait));
-Map<String, String> files = new TreeMap<>();
-files.put("repo-key-file", keyFile == null ? "" : passphrase(keyFile));
-if (SftpLocation.isUrl(text)) {
-SshCredentials credentials = ssh.credentials();
-files.put("repo-known-hosts", credentials.knownHosts());
-files.put("repo-ssh-key", credentials.privateKey());
-files.put("repo-ssh-password-file", credentials.password());
-} else if (S3.matcher(text).matches()) {
-S3KeyOptions.Key key = accessKey.key();
-arguments.addAll(List.of("--repo-endpoint=" + endpointUri(), "--region=" + key.region(), "--access-key-id=" + key.id()));
-files.put("secret-key-file", key.secret());
-} else {
-throw ErrorCode.INVALID_ARGUMENT.exception("a service may run on any server, so --repo must be s3://BUCKET/PREFIX or sftp://USER@HOST/PATH");
-}
-files.values().removeIf(String::isEmpty);
-return new ServiceCommand(arguments, files);
-}
-
-Repository.Options options(Progress progress) {
+  Repository.Options options(Progress progress) {
     RateLimit limit = new RateLimit(Quantities.rate("--repo-bandwidth", bandwidth, progress::note));
     return new Repository.Options(
         keyFile == null ? null : passphrase(keyFile), limit, Durations.parse(lockWait), progress);

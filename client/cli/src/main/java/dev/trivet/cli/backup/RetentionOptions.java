@@ -1,11 +1,11 @@
 package dev.trivet.cli.backup;
 
-import java.util.List;
-import java.util.stream.Stream;
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.cli.options.TypedValues;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.settings.OfOneCommand;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -50,11 +50,18 @@ public final class RetentionOptions implements OfOneCommand {
   }
 
   /** The same options, for another command. */
-List<String> arguments() {
-return Stream.of("--keep-last=" + count(last), "--keep-hourly=" + count(hourly), "--keep-daily=" + count(daily), "--keep-weekly=" + count(weekly), "--keep-monthly=" + count(monthly)).filter(option -> !option.endsWith("=0")).toList();
-}
+  List<String> arguments() {
+    return Stream.of(
+            "--keep-last=" + count(last),
+            "--keep-hourly=" + count(hourly),
+            "--keep-daily=" + count(daily),
+            "--keep-weekly=" + count(weekly),
+            "--keep-monthly=" + count(monthly))
+        .filter(option -> !option.endsWith("=0"))
+        .toList();
+  }
 
-private static int count(@Nullable Integer given) {
+  private static int count(@Nullable Integer given) {
     if (given != null && given < 1) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a --keep option must be at least 1, got " + given);

@@ -1,47 +1,72 @@
 package dev.trivet.cli.backup;
 
-import java.util.ArrayList;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.Output;
 import dev.trivet.proto.standby.internal.FollowerReport;
+import dev.trivet.proto.standby.internal.StandbyStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import dev.trivet.cli.output.Output;
-import dev.trivet.backup.repository.Repository;
-import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.proto.standby.internal.StandbyStatus;
-import dev.trivet.backup.storage.Storage;
+
 /**
  * The command line of a service that works with a repository.
  *
  * @param files by the name of an option, the content of the file that it must name
  */
 public record ServiceCommand(List<String> arguments, Map<String, String> files) {
-@Override public String toString() { return String.join(" ", arguments); }
+  @Override
+  public String toString() {
+    return String.join(" ", arguments);
+  }
 
-/** Builds such commands. It opens the repository first, so that a mistake shows at once and not in a service's log. */
-public record Factory(RepositoryOptions repo, S3KeyOptions accessKey, Output output) {
-/** Creates the repository if there is none. */
-public ServiceCommand backup(String every, String verifyEvery, RetentionOptions keep) {
-var _ = Intervals.schedule(every, verifyEvery, output);
-List<String> words = new ArrayList<>(List.of("backup", "create", "--every=" + every, "--verify-every=" + verifyEvery));
-words.addAll(keep.arguments());
-ServiceCommand command = repo.forService(accessKey, words);
-try (Storage storage = repo.storage(accessKey); TerminalProgress progress = new TerminalProgress(output)) {
-// The lock shows that the credentials may write and delete.
-Repository.openOrCreate(storage, repo.options(progress)).lockShared().close();
-}
-if (keep.retention().keepsAll()) { output.hint("warning: without a --keep option, no backup is ever removed"); }
-return command;
-}
+  /**
+   * Builds such commands. It opens the repository first, so that a mistake shows at once and not in
+   * a service's log.
+   */
+  public record Factory(RepositoryOptions repo, S3KeyOptions accessKey, Output output) {
+    /** Creates the repository if there is none. */
+    public ServiceCommand backup(String every, String verifyEvery, RetentionOptions keep) {
+      var _ = Intervals.schedule(every, verifyEvery, output);
+      List<String> words =
+          new ArrayList<>(
+              List.of("backup", "create", "--every=" + every, "--verify-every=" + verifyEvery));
+      words.addAll(keep.arguments());
+      ServiceCommand command = repo.forService(accessKey, words);
+      try (Storage storage = repo.storage(accessKey);
+          TerminalProgress progress = new TerminalProgress(output)) {
+        // The lock shows that the credentials may write and delete.
+        Repository.openOrCreate(storage, repo.options(progress)).lockShared().close();
+      }
+      if (keep.retention().keepsAll()) {
+        output.hint("warning: without a --keep option, no backup is ever removed");
+      }
+      return command;
+    }
 
-public ServiceCommand standby(FollowOptions follow) {
-FollowerReport times = follow.report(output);
-List<String> words = new ArrayList<>(List.of("standby", "follow", "--every=" + times.getIntervalMillis() + "ms", "--max-lag=" + times.getMaxLagMillis() + "ms"));
-if (!follow.source().isEmpty()) { words.add("--source-cluster=" + follow.source()); }
-ServiceCommand command = repo.forService(accessKey, words);
-try (Storage storage = repo.storage(accessKey); TerminalProgress progress = new TerminalProgress(output)) {
-var _ = FollowedBackups.find(Repository.open(storage, repo.options(progress)), follow.source(), StandbyStatus.getDefaultInstance());
-}
-return command;
-}
-}
+    public ServiceCommand standby(FollowOptions follow) {
+      FollowerReport times = follow.report(output);
+      List<String> words =
+          new ArrayList<>(
+              List.of(
+                  "standby",
+                  "follow",
+                  "--every=" + times.getIntervalMillis() + "ms",
+                  "--max-lag=" + times.getMaxLagMillis() + "ms"));
+      if (!follow.source().isEmpty()) {
+        words.add("--source-cluster=" + follow.source());
+      }
+      ServiceCommand command = repo.forService(accessKey, words);
+      try (Storage storage = repo.storage(accessKey);
+          TerminalProgress progress = new TerminalProgress(output)) {
+        var _ =
+            FollowedBackups.find(
+                Repository.open(storage, repo.options(progress)),
+                follow.source(),
+                StandbyStatus.getDefaultInstance());
+      }
+      return command;
+    }
+  }
 }

@@ -1,75 +1,122 @@
 package dev.trivet.cli.swarm;
 
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
 import dev.trivet.cli.backup.FollowOptions;
+import dev.trivet.cli.backup.RepositoryOptions;
+import dev.trivet.cli.backup.RetentionOptions;
+import dev.trivet.cli.backup.ServiceCommand;
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.RepositoryServices.Kind;
+import dev.trivet.swarm.RepositorySetup;
+import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
 import java.util.List;
-import dev.trivet.cli.options.LoginOptions;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import dev.trivet.cli.output.Output;
-import dev.trivet.cli.backup.RepositoryOptions;
-import dev.trivet.swarm.RepositorySetup;
-import dev.trivet.cli.backup.RetentionOptions;
-import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.backup.ServiceCommand;
-import dev.trivet.swarm.RepositoryServices.Kind;
-import dev.trivet.swarm.Session;
+
 /** {@code trivet swarm backup} and {@code trivet swarm standby}. */
 abstract class RepositoryServiceCommand implements Callable<Integer> {
-@Option(names = "--remove", description = "Remove the service and its secrets. The repository stays.")
-private boolean removes;
+  @Option(
+      names = "--remove",
+      description = "Remove the service and its secrets. The repository stays.")
+  private boolean removes;
 
-@Mixin private final RepositoryOptions repo = new RepositoryOptions();
-@Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
-@Mixin private final SwarmOptions swarm = new SwarmOptions();
-@Mixin private final LoginOptions login = new LoginOptions();
-@Mixin private final Output output = new Output();
+  @Mixin private final RepositoryOptions repo = new RepositoryOptions();
+  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
 
-private final Kind kind;
+  private final Kind kind;
 
-private RepositoryServiceCommand(Kind kind) { this.kind = kind; }
+  private RepositoryServiceCommand(Kind kind) {
+    this.kind = kind;
+  }
 
-abstract ServiceCommand command(ServiceCommand.Factory factory);
+  abstract ServiceCommand command(ServiceCommand.Factory factory);
 
-@Override public Integer call() {
-try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-RepositorySetup setup = new RepositorySetup(session, kind);
-if (removes) { setup.remove(); } else {
-ServiceCommand command = command(new ServiceCommand.Factory(repo, accessKey, output));
-setup.start(command.arguments(), command.files());
-}
-}
-String name = kind.serviceName();
-output.show(() -> SwarmOptions.message(Json.object().put("service", name).put("running", !removes)), () -> List.of(name),
-() -> output.line("the service " + name + (removes ? " is removed" : " runs; 'trivet cluster status' shows its results")));
-return 0;
-}
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      RepositorySetup setup = new RepositorySetup(session, kind);
+      if (removes) {
+        setup.remove();
+      } else {
+        ServiceCommand command = command(new ServiceCommand.Factory(repo, accessKey, output));
+        setup.start(command.arguments(), command.files());
+      }
+    }
+    String name = kind.serviceName();
+    output.show(
+        () -> SwarmOptions.message(Json.object().put("service", name).put("running", !removes)),
+        () -> List.of(name),
+        () ->
+            output.line(
+                "the service "
+                    + name
+                    + (removes
+                        ? " is removed"
+                        : " runs; 'trivet cluster status' shows its results")));
+    return 0;
+  }
 
-@Command(name = "backup", description = "Schedule backups to S3 or SFTP, with retention and regular verification.",
-footer = {"", "The first backup starts at once. To change the schedule, run it again with all options.", "Example: trivet swarm backup --every 1h --keep-hourly 24 --keep-daily 7"})
-static final class Backup extends RepositoryServiceCommand {
-@Option(names = "--every", paramLabel = "DURATION", defaultValue = "6h", description = "The interval of the backups (default: ${DEFAULT-VALUE}).")
-private String every = "";
+  @Command(
+      name = "backup",
+      description = "Schedule backups to S3 or SFTP, with retention and regular verification.",
+      footer = {
+        "",
+        "The first backup starts at once. To change the schedule, run it again with all options.",
+        "Example: trivet swarm backup --every 1h --keep-hourly 24 --keep-daily 7"
+      })
+  static final class Backup extends RepositoryServiceCommand {
+    @Option(
+        names = "--every",
+        paramLabel = "DURATION",
+        defaultValue = "6h",
+        description = "The interval of the backups (default: ${DEFAULT-VALUE}).")
+    private String every = "";
 
-@Option(names = "--verify-every", paramLabel = "DURATION", defaultValue = "7d", description = "How often to read and check the repository, or 'never' (default: ${DEFAULT-VALUE}).")
-private String verifyEvery = "";
+    @Option(
+        names = "--verify-every",
+        paramLabel = "DURATION",
+        defaultValue = "7d",
+        description =
+            "How often to read and check the repository, or 'never' (default: ${DEFAULT-VALUE}).")
+    private String verifyEvery = "";
 
-@Mixin private final RetentionOptions keep = new RetentionOptions();
+    @Mixin private final RetentionOptions keep = new RetentionOptions();
 
-Backup() { super(Kind.BACKUP); }
+    Backup() {
+      super(Kind.BACKUP);
+    }
 
-@Override ServiceCommand command(ServiceCommand.Factory factory) { return factory.backup(every, verifyEvery, keep); }
-}
+    @Override
+    ServiceCommand command(ServiceCommand.Factory factory) {
+      return factory.backup(every, verifyEvery, keep);
+    }
+  }
 
-@Command(name = "standby", description = "Make this swarm's empty cluster a standby that follows a repository.",
-footer = {"", "Runs 'trivet standby follow' as a service.", "Example: trivet swarm standby --repo sftp://me@nas/~/trivet --repo-ssh-key id_backup"})
-static final class Standby extends RepositoryServiceCommand {
-@Mixin private final FollowOptions follow = new FollowOptions();
+  @Command(
+      name = "standby",
+      description = "Make this swarm's empty cluster a standby that follows a repository.",
+      footer = {
+        "",
+        "Runs 'trivet standby follow' as a service.",
+        "Example: trivet swarm standby --repo sftp://me@nas/~/trivet --repo-ssh-key id_backup"
+      })
+  static final class Standby extends RepositoryServiceCommand {
+    @Mixin private final FollowOptions follow = new FollowOptions();
 
-Standby() { super(Kind.STANDBY); }
+    Standby() {
+      super(Kind.STANDBY);
+    }
 
-@Override ServiceCommand command(ServiceCommand.Factory factory) { return factory.standby(follow); }
-}
+    @Override
+    ServiceCommand command(ServiceCommand.Factory factory) {
+      return factory.standby(follow);
+    }
+  }
 }

@@ -13,12 +13,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /** OpenSSH's server on loopback. It serves only SFTP, and only to the test's own key. */
-final class SshServer implements AutoCloseable {
+final class OpenSshServer implements AutoCloseable {
   private final Path directory;
   private final String address = FreePorts.address();
   private final Process process;
 
-  SshServer(Path directory) throws IOException, InterruptedException {
+  OpenSshServer(Path directory) throws IOException, InterruptedException {
     Path sshd = ForeignProgram.SSHD.require();
     this.directory = Files.createDirectories(directory);
     for (String type : List.of("ed25519", "ecdsa")) {
