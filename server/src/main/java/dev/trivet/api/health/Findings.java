@@ -17,7 +17,8 @@ import java.util.Optional;
 
 /**
  * The verdict's findings about disk space, moves, backups and journals. The thresholds are those of
- * the alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and, without a schedule, {@code TrivetBackupTooOld}.
+ * the alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and, without a schedule, {@code
+ * TrivetBackupTooOld}.
  */
 final class Findings {
   /** A write that does not fit is rejected and removed, so a full disk keeps a few bytes. */
