@@ -56,7 +56,7 @@ final class ConsoleStandbyIT {
     user.open("");
     user.sees("can be promoted", "read-only standby");
     user.checksLayout("standby-overview");
-    user.click("See its lag");
+    user.click("See the details");
     standby.report(
         FollowerReport.newBuilder()
             .setLocation(LOCATION)
@@ -95,7 +95,8 @@ final class ConsoleStandbyIT {
                         .setAdded(BackupRecord.newBuilder().setId(id).setLocation(LOCATION))))) {
       var _ = backups.updateRun(update.build());
     }
-    user.sees("Every 6", "Every 7", LOCATION, "The last verification failed: <b>1 of 2</b>");
+    user.sees(
+        "Every 6 hours", "Every 7 days", LOCATION, "The last verification failed: <b>1 of 2</b>");
     user.checksLayout("backup-schedule");
 
     user.click("Restore " + id);

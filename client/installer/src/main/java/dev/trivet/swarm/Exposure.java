@@ -1,5 +1,6 @@
 package dev.trivet.swarm;
 
+import dev.trivet.swarm.host.HostFacts;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.List;

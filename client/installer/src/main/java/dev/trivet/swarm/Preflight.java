@@ -5,6 +5,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.host.HostFacts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

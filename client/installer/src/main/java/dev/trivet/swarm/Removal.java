@@ -6,6 +6,7 @@ import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.repository.RepositoryServices;
 import dev.trivet.swarm.stack.Stack;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -52,7 +53,7 @@ public final class Removal {
       HelperTask.removeAbandoned(session);
     }
     for (RepositoryServices.Kind kind : RepositoryServices.Kind.values()) {
-      new RepositoryServices(session).remove(kind, deletesData);
+      session.repositoryServices().remove(kind, deletesData);
     }
     removeStack(Deployment.DRIVER_STACK, daemons.values());
     daemons.forEach(

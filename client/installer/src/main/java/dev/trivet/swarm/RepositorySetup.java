@@ -4,9 +4,10 @@ import dev.trivet.client.Access;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.swarm.RepositoryServices.Kind;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.repository.RepositoryServices;
+import dev.trivet.swarm.repository.RepositoryServices.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,14 +48,14 @@ public final class RepositorySetup {
         arguments.add("--user=" + kind.serviceName());
         secrets.put("password-file", resetUser(cluster.client().access()));
       }
-      new RepositoryServices(session).deploy(kind, deployment, arguments, secrets);
+      session.repositoryServices().deploy(kind, target(), arguments, secrets);
       session.progress().await("the service works", () -> obstacles(before, cluster.status()));
     }
   }
 
   /** Leaves the repository as it is, and a standby read-only. */
   public void remove() {
-    new RepositoryServices(session).remove(kind, /* withSecrets= */ true);
+    session.repositoryServices().remove(kind, /* withSecrets= */ true);
     try (ClusterConnection cluster = connect()) {
       new Nodes(session, cluster).awaitLogin();
       Access access = cluster.client().access();
@@ -66,6 +67,14 @@ public final class RepositorySetup {
                 "take the root role from the user " + kind.serviceName(), () -> revokeRoot(access));
       }
     }
+  }
+
+  private RepositoryServices.Target target() {
+    List<String> hosts = Deployment.NUMBERS.stream().map(deployment::host).toList();
+    return new RepositoryServices.Target(
+        deployment.anyNode(),
+        Deployment.endpointsOf(hosts),
+        deployment.anyNode().secret(Deployment.CA_FILE));
   }
 
   private void revokeRoot(Access access) {

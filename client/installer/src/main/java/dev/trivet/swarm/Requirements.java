@@ -1,6 +1,7 @@
 package dev.trivet.swarm;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.host.HostFacts;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -105,7 +105,7 @@ public final class ServerReplacement {
     if (deployment.agent() != null) {
       updateDrivers(hosts, server);
     }
-    new RepositoryServices(session).useHosts(hosts);
+    session.repositoryServices().useEndpoints(Deployment.endpointsOf(hosts));
     new ClientConfiguration(session.options().clientDirectory())
         .replaceEndpoints(others.getFirst(), hosts);
     return Deployment.endpointsOf(hosts);

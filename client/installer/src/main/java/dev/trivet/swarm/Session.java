@@ -7,6 +7,7 @@ import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmApi;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.repository.RepositoryServices;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -64,6 +65,10 @@ public final class Session implements AutoCloseable {
 
   Daemon manager() {
     return manager;
+  }
+
+  RepositoryServices repositoryServices() {
+    return new RepositoryServices(manager, progress::change);
   }
 
   SwarmApi swarm() {

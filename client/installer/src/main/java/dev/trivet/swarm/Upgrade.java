@@ -45,7 +45,7 @@ public final class Upgrade {
               "update the volume drivers", () -> session.swarm().update(Deployment.AGENT, change));
           new Drivers(session).await(_ -> true);
         }
-        new RepositoryServices(session).update(change);
+        session.repositoryServices().update(change);
       } catch (TrivetException e) {
         throw e.code()
             .exception(

@@ -2,6 +2,7 @@ package dev.trivet.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.swarm.host.HostFacts;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -3,16 +3,16 @@ package dev.trivet.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.swarm.RepositoryServices.Kind;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.repository.RepositoryServices;
+import dev.trivet.swarm.repository.RepositoryServices.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +38,7 @@ final class RepositoryServicesTest {
                 null,
                 directory),
             new Progress(_ -> {}, Duration.ofMinutes(1), false));
-    services = new RepositoryServices(session);
+    services = session.repositoryServices();
     session.swarm().createSecret("trivet-ca-1", "certificate");
   }
 
@@ -55,7 +55,7 @@ final class RepositoryServicesTest {
     String firstKey = service().secret("repo-key-file");
     deploy("--every=1h");
     services.update(service -> service.setImage("new", "new"));
-    services.useHosts(List.of("10.0.0.9"));
+    services.useEndpoints("10.0.0.9:2379");
 
     assertThat(service().container().texts("Args"))
         .containsExactly(
@@ -79,7 +79,7 @@ final class RepositoryServicesTest {
     Map<String, Json> before = Map.copyOf(manager.objects);
 
     assertThatThrownBy(() -> deploy("--every=1h")).hasMessageContaining("did not create");
-    services.useHosts(List.of("10.0.0.9"));
+    services.useEndpoints("10.0.0.9:2379");
     services.remove(Kind.BACKUP, true);
 
     assertThat(manager.objects).isEqualTo(before);
@@ -89,7 +89,7 @@ final class RepositoryServicesTest {
     Service node = new Service(Json.parse(NODE));
     services.deploy(
         Kind.BACKUP,
-        new Deployment(List.of(), Map.of(1, node, 2, node, 3, node), null, Set.of()),
+        new RepositoryServices.Target(node, "10.0.0.1:2379", node.secret("ca.pem")),
         List.of(argument),
         Map.of("repo-key-file", "hunter2"));
   }

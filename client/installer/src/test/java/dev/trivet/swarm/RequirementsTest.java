@@ -3,6 +3,7 @@ package dev.trivet.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.host.HostFacts;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

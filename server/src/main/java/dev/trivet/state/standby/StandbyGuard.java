@@ -27,6 +27,8 @@ public final class StandbyGuard {
   private static boolean isAllowed(Rows rows, Command command) {
     return switch (command.getKindCase()) {
       case STANDBY, BACKUP_RUN, TAKE_LEADERSHIP, EXPIRE_DUE, DROP_GARBAGE, KIND_NOT_SET -> true;
+      // Webhooks are not in a backup, and a standby needs alerts of its own.
+      case WEBHOOK -> true;
       case KEEP_PLACE, GIVE_UP_PLACE, LAYOUT, SPACE_ALARM, RAISE_FEATURE_LEVEL -> true;
       // Its sessions are read-only, so they have no journals to replay.
       case OPEN_SESSION, RENEW_SESSION, CLOSE_SESSION, DESCRIBE_SESSION, UPDATE_MOUNT, JOURNAL ->

@@ -12,7 +12,7 @@ public enum CommandGroup {
   INSTALL("Install and run", "swarm", "demo", "serve", "volume-plugin", "csi"),
   VOLUMES("Volumes", "volume", "mount", "umount"),
   OBJECTS("Buckets and objects", "bucket", "blob"),
-  BACKUPS("Backups", "backup"),
+  BACKUPS("Backups", "backup", "standby"),
   OPERATE("Operate a cluster", "cluster", "doctor", "scrub", "webhook"),
   ACCESS("Users and access", "user", "role", "access-key", "auth"),
   KEYS(

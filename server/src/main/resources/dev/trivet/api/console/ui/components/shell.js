@@ -4,7 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { isStandby, logOut } from "../lib/cluster.js";
 import { href, route } from "../lib/router.js";
 import { toggleTheme } from "../lib/theme.js";
-import { IconButton, Name } from "./basics.js";
+import { IconButton, Name, Time } from "./basics.js";
 import { Icon } from "./icon.js";
 import { toastError } from "./toasts.js";
 import { Offline, Verdict } from "./verdict.js";
@@ -85,9 +85,14 @@ export function Shell({ section, overview, error, children }) {
           "p",
           { class: "notice accent" },
           "This cluster is a read-only standby. ",
+          overview.status.standby.backupId && [
+            "Its data was backed up ",
+            h(Time, { millis: overview.status.standby.takenMillis }),
+            ". ",
+          ],
           overview.isAdmin &&
             section !== "maintenance" &&
-            h("a", { href: href("maintenance") }, "See its lag"),
+            h("a", { href: href("maintenance") }, "See the details"),
         ),
       children,
     ),

@@ -85,6 +85,10 @@ export function duration(seconds) {
   if (seconds < 1) {
     return `${compact(seconds * 1000)} ms`;
   }
+  const hours = seconds / 3600;
+  if (hours >= 2) {
+    return hours < 48 ? `${compact(hours)} hours` : `${compact(hours / 24)} days`;
+  }
   return seconds < 120 ? `${compact(seconds)} s` : `${count(Math.round(seconds / 60))} min`;
 }
 

@@ -100,7 +100,10 @@ export function BackupSchedule({ schedule, verification }) {
   const repository = schedule?.location || verification?.location;
   return h(
     Card,
-    { title: "Schedule and verification" },
+    {
+      title: "Schedule and verification",
+      tools: !schedule && h(Muted, null, "Set by trivet swarm backup"),
+    },
     verification?.error &&
       h(
         "p",
@@ -109,13 +112,9 @@ export function BackupSchedule({ schedule, verification }) {
         h(Name, { text: verification.error }),
       ),
     h(Facts, {
+      kind: "tiles",
       items: [
-        [
-          "Backups",
-          schedule
-            ? every(schedule.intervalMillis)
-            : ["Expected daily. ", h("code", null, "trivet swarm backup"), " schedules them."],
-        ],
+        ["Backups", schedule ? every(schedule.intervalMillis) : "Expected daily"],
         repository && ["Repository", h(Name, { text: repository })],
         ["Verification", every(schedule?.verifyIntervalMillis)],
         [

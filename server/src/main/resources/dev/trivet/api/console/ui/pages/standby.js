@@ -31,11 +31,11 @@ export function Standby({ standby }) {
   const { backupId, pendingBackupId, follower } = standby;
   const held = [
     ["Backup", backupId ? h(Name, { text: backupId }) : "None"],
-    ["Of cluster", h(Name, { text: standby.sourceClusterId })],
+    ["Primary cluster", h(Name, { text: standby.sourceClusterId })],
   ];
   if (!isStandby(standby)) {
     const items = [["Promoted", h(Time, { millis: standby.promotedMillis })], ...held];
-    return h(Card, { title: "Former standby" }, h(Facts, { items }));
+    return h(Card, { title: "Former standby" }, h(Facts, { kind: "tiles", items }));
   }
   return h(
     Card,
@@ -53,6 +53,7 @@ export function Standby({ standby }) {
         h(Name, { text: follower.error }),
       ),
     h(Facts, {
+      kind: "tiles",
       items: [
         backupId && ["Lag", duration(Math.round(standby.lagMillis / 1000))],
         ...held,

@@ -1,14 +1,18 @@
-package dev.trivet.swarm;
+package dev.trivet.swarm.repository;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmApi;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -41,10 +45,25 @@ public final class RepositoryServices {
     }
   }
 
-  private final Session session;
+  /**
+   * The cluster that a service connects to.
+   *
+   * @param node has the image to run
+   * @param caSecret the name of the secret with the CA's certificate; empty without TLS
+   */
+  public record Target(Service node, String endpoints, String caSecret) {}
 
-  RepositoryServices(Session session) {
-    this.session = session;
+  private final Daemon manager;
+  private final SwarmApi swarm;
+  private final BiConsumer<String, Runnable> changes;
+
+  /**
+   * @param changes announces each change, and makes it unless this is a dry run
+   */
+  public RepositoryServices(Daemon manager, BiConsumer<String, Runnable> changes) {
+    this.manager = manager;
+    this.swarm = new SwarmApi(manager);
+    this.changes = changes;
   }
 
   /**
@@ -52,7 +71,7 @@ public final class RepositoryServices {
    *
    * @param files by the name of an option, the content of the file that it names
    */
-  void deploy(Kind kind, Deployment deployment, List<String> command, Map<String, String> files) {
+  public void deploy(Kind kind, Target target, List<String> command, Map<String, String> files) {
     if (named(kind).findAny().isPresent() && !exists(kind)) {
       throw ErrorCode.CHECK_FAILED.exception(
           "the swarm has a service "
@@ -60,10 +79,10 @@ public final class RepositoryServices {
               + " that this command did not create; remove or rename it");
     }
     Map<String, String> secrets = store(kind, files);
-    if (deployment.hasTls()) {
-      secrets.put("cacert", deployment.anyNode().secret(Deployment.CA_FILE));
+    if (!target.caSecret().isEmpty()) {
+      secrets.put("cacert", target.caSecret());
     }
-    Map<String, String> ids = session.swarm().secrets();
+    Map<String, String> ids = swarm.secrets();
     List<String> arguments = new ArrayList<>(command);
     List<Json> mounts = new ArrayList<>();
     secrets.forEach(
@@ -78,38 +97,31 @@ public final class RepositoryServices {
     Consumer<Service> configure =
         service -> {
           service.container().put("Args", arguments).put("Secrets", mounts);
-          service.setImage(deployment.anyNode().imageName(), deployment.anyNode().image());
-          service.setVariable(
-              ENDPOINTS,
-              Deployment.endpointsOf(Deployment.NUMBERS.stream().map(deployment::host).toList()));
+          service.setImage(target.node().imageName(), target.node().image());
+          service.setVariable(ENDPOINTS, target.endpoints());
         };
-    session
-        .progress()
-        .change(
-            "deploy the service " + kind.serviceName,
-            () -> {
-              if (exists(kind)) {
-                session.swarm().update(kind.serviceName, configure);
-              } else {
-                Service service = template(kind);
-                configure.accept(service);
-                var _ = session.swarm().create(service.json().at("Spec"));
-              }
-            });
+    changes.accept(
+        "deploy the service " + kind.serviceName,
+        () -> {
+          if (exists(kind)) {
+            swarm.update(kind.serviceName, configure);
+          } else {
+            Service service = template(kind);
+            configure.accept(service);
+            var _ = swarm.create(service.json().at("Spec"));
+          }
+        });
     removeSecrets(kind, secrets.values());
   }
 
   /** A secret cannot change, so each deployment has new ones. Returns their names by option. */
   private Map<String, String> store(Kind kind, Map<String, String> files) {
-    String version = Secrets.randomText().substring(0, 12);
+    String version = "%012x".formatted(new SecureRandom().nextLong(1L << 48));
     Map<String, String> names = new TreeMap<>();
     files.forEach(
         (option, content) -> {
           String name = kind.serviceName + "." + option + "." + version;
-          session
-              .progress()
-              .change(
-                  "create the secret " + name, () -> session.swarm().createSecret(name, content));
+          changes.accept("create the secret " + name, () -> swarm.createSecret(name, content));
           names.put(option, name);
         });
     return names;
@@ -137,29 +149,24 @@ public final class RepositoryServices {
   }
 
   /** Changes those that exist. */
-  void update(Consumer<Service> change) {
+  public void update(Consumer<Service> change) {
     for (Kind kind : Kind.values()) {
       if (exists(kind)) {
-        session
-            .progress()
-            .change(
-                "update the service " + kind.serviceName,
-                () -> session.swarm().update(kind.serviceName, change));
+        changes.accept(
+            "update the service " + kind.serviceName, () -> swarm.update(kind.serviceName, change));
       }
     }
   }
 
-  void useHosts(List<String> hosts) {
-    update(service -> service.setVariable(ENDPOINTS, Deployment.endpointsOf(hosts)));
+  public void useEndpoints(String endpoints) {
+    update(service -> service.setVariable(ENDPOINTS, endpoints));
   }
 
-  void remove(Kind kind, boolean withSecrets) {
+  public void remove(Kind kind, boolean withSecrets) {
     if (exists(kind)) {
-      session
-          .progress()
-          .change(
-              "remove the service " + kind.serviceName,
-              () -> session.manager().delete("/services/" + kind.serviceName));
+      changes.accept(
+          "remove the service " + kind.serviceName,
+          () -> manager.delete("/services/" + kind.serviceName));
     }
     if (withSecrets) {
       removeSecrets(kind, List.of());
@@ -167,11 +174,9 @@ public final class RepositoryServices {
   }
 
   private void removeSecrets(Kind kind, Collection<String> kept) {
-    for (String name : session.swarm().secrets().keySet()) {
+    for (String name : swarm.secrets().keySet()) {
       if (name.matches(kind.serviceName + "\\.[a-z-]+\\.[0-9a-f]{12}") && !kept.contains(name)) {
-        session
-            .progress()
-            .change("delete the secret " + name, () -> session.swarm().removeSecretIfUnused(name));
+        changes.accept("delete the secret " + name, () -> swarm.removeSecretIfUnused(name));
       }
     }
   }
@@ -181,7 +186,6 @@ public final class RepositoryServices {
   }
 
   private Stream<Service> named(Kind kind) {
-    return session.swarm().services().stream()
-        .filter(service -> service.name().equals(kind.serviceName));
+    return swarm.services().stream().filter(service -> service.name().equals(kind.serviceName));
   }
 }

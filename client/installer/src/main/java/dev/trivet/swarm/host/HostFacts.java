@@ -1,4 +1,4 @@
-package dev.trivet.swarm;
+package dev.trivet.swarm.host;
 
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param wildcardPorts those of the ports that are bound to all addresses
  * @param mtus of each IPv4 address's interface
  */
-record HostFacts(
+public record HostFacts(
     String kernel,
     boolean hasFuse,
     long freeBytes,
@@ -28,7 +28,7 @@ record HostFacts(
     Set<Integer> wildcardPorts,
     Map<String, Integer> mtus) {
   /** Runs in the host's network namespace, with the host's /dev at /host-dev. */
-  static final String SCRIPT =
+  public static final String SCRIPT =
       """
       b=/bin/busybox
       echo "kernel $($b uname -r)"
@@ -44,7 +44,7 @@ record HostFacts(
   /** Major 10, minor 229. */
   private static final String FUSE_DEVICE = "a:e5";
 
-  static HostFacts parse(List<String> lines) {
+  public static HostFacts parse(List<String> lines) {
     return new HostFacts(
         values(lines, "kernel (\\S+)").findFirst().orElse(""),
         lines.contains("fuse " + FUSE_DEVICE),
