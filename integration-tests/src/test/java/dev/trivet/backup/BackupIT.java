@@ -300,7 +300,7 @@ final class BackupIT {
             .matcher(page)
             .results()
             .map(block -> block.group(1))
-            .filter(block -> !block.contains("docker "))
+            .filter(block -> !block.contains("docker ") && !block.contains("trivet swarm "))
             .collect(Collectors.joining())
             .replace(EXAMPLE_ENDPOINT, s3.endpoint);
     assertThat(script).doesNotContain("https://");

@@ -41,6 +41,7 @@ final class SftpStorageTest {
   }
 
   @Test
+  @Tag("long")
   void filesAreStoredAsInADirectoryThoughConnectionsAreLost() throws IOException {
     try (Storage storage = open(server.knownHost(), server.password)) {
       checkStorage(storage, directory.resolve("repo"), server::dropConnections);

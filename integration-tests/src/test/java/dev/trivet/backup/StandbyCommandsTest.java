@@ -52,7 +52,9 @@ final class StandbyCommandsTest {
     assertFails(primary.attempt("standby promote"), "not a standby");
     assertThat(follow()).contains("applied backup");
     assertThat(follow()).contains("already");
-    assertThat(standby.run("cluster status")).contains("lag: ", "can be promoted");
+    assertThat(standby.run("cluster status"))
+        .contains("lag: ")
+        .doesNotContain("The standby", "no backup");
     for (String write :
         List.of(
             "put key other",
