@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -181,6 +182,27 @@ final class OutputFormsIT {
               "backup prune",
               "--repo SCRATCH/repo --keep 1",
               "(" + BACKUP_ID + ")+"),
+          Use.of("backup expect", "--every 1h", ""),
+          Use.refused("standby follow", "--repo SCRATCH/repo --max-lag soon", 2),
+          Use.refused("standby status", "", ErrorCode.STANDBY_REFUSED.exitCode()),
+          Use.refused("standby promote", "", ErrorCode.STANDBY_REFUSED.exitCode()),
+          Use.of("webhook set", "hook RECEIVER --type events", "hook\n"),
+          Use.of("webhook ls", "", "hook\n"),
+          Use.of("webhook test", "hook", ""),
+          Use.of("webhook dismiss", "hook", ""),
+          Use.refused("webhook skip", "hook", 2),
+          Use.after("webhook set gone RECEIVER --type events", "webhook rm", "gone", ""),
+          Use.after("bucket create rules-@", "bucket events add", "rules-@ hook", ".+\n"),
+          Use.after(
+              "bucket create rules-@;bucket events add rules-@ hook",
+              "bucket events ls",
+              "rules-@",
+              ".+\n"),
+          Use.after(
+              "bucket create rules-@;bucket events add rules-@ hook",
+              "bucket events rm",
+              "rules-@ hook",
+              ""),
           Use.of("snapshot save", "FILE-@", "[0-9]+\n"),
           Use.of("snapshot verify", "SNAPSHOT", "[0-9]+\n"),
           Use.refused("snapshot restore", "SNAPSHOT", 6),
@@ -215,6 +237,7 @@ final class OutputFormsIT {
   private LocalCluster cluster;
   private TrivetClient client;
   private Leading office;
+  private WebhookReceiver receiver;
   private int number = 1000;
 
   OutputFormsIT(@TempDir Path folder) {
@@ -223,6 +246,7 @@ final class OutputFormsIT {
 
   @BeforeAll
   void start() throws Exception {
+    receiver = new WebhookReceiver();
     cluster = LocalCluster.at(folder, 1, List.of("-XX:TieredStopAtLevel=1"));
     cluster.startAll();
     cluster.awaitReady(Duration.ofMinutes(2));
@@ -234,6 +258,7 @@ final class OutputFormsIT {
             "put form/key 1",
             "blob cp --create-bucket FILE trivet:forms/kept",
             "volume create kept",
+            "webhook set hook RECEIVER --type events",
             "snapshot save SNAPSHOT")) {
       run(command);
     }
@@ -252,6 +277,9 @@ final class OutputFormsIT {
     }
     if (cluster != null) {
       cluster.close();
+    }
+    if (receiver != null) {
+      receiver.close();
     }
   }
 
@@ -355,6 +383,7 @@ final class OutputFormsIT {
               : word.replace("FILE", folder.resolve("file").toString())
                   .replace("SCRATCH", folder.toString())
                   .replace("SNAPSHOT", folder.resolve("snapshot").toString())
+                  .replace("RECEIVER", receiver.url("/"))
                   .replace('_', ' '));
     }
     String first = words.getFirst();
