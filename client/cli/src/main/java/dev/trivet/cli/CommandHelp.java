@@ -66,7 +66,8 @@ final class CommandHelp extends Help {
             Strings.padEnd(help.commandNamesText(", ").plainString(), NAME_WIDTH, ' '), help);
       }
       if (!members.isEmpty()) {
-        text.append(createHeading("%n%s:%n", group.title())).append(commandList(members));
+        text.append(createHeading(text.isEmpty() ? "%n%s:%n" : "%s:%n", group.title()))
+            .append(commandList(members));
       }
     }
     return text.toString();

@@ -44,9 +44,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "ID",
-      description =
-          "An ID or its start. Default, or 'latest': the newest with the volume,"
-              + " bucket or paths; otherwise the newest of another cluster.")
+      description = "An ID or its start. Default, or 'latest': the newest suitable backup.")
   private String id = "";
 
   @Option(names = "--volume", paramLabel = "NAME", description = "Restore only this volume.")

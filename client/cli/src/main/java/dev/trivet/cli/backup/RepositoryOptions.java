@@ -44,8 +44,7 @@ public final class RepositoryOptions {
   @Option(
       names = "--repo",
       paramLabel = "LOCATION",
-      description =
-          "The repository: a directory, s3://BUCKET/PREFIX of an existing bucket, or sftp://USER@HOST[:PORT]/PATH. Required.")
+      description = "Required: DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
   private String location = "";
 
   @Option(

@@ -22,13 +22,13 @@ final class SshOptions {
   @Option(
       names = "--repo-ssh-password-file",
       paramLabel = "FILE",
-      description = "A file with that key's passphrase or, without a key, the user's password.")
+      description = "That key's passphrase or, without a key, the user's password.")
   private @Nullable Path passwordFile;
 
   @Option(
       names = "--repo-known-hosts",
       paramLabel = "FILE",
-      description = "A file that lists the SFTP server's host key (default: ~/.ssh/known_hosts).")
+      description = "The SFTP server's host keys (default: ~/.ssh/known_hosts).")
   private @Nullable Path knownHosts;
 
   SshCredentials credentials() {

@@ -18,9 +18,7 @@ public final class LoginOptions {
   @Option(
       names = "--user",
       paramLabel = "NAME[:PASSWORD]",
-      description =
-          "Authenticate as this user. A password given here shows in process listings;"
-              + " prefer TRIVET_PASSWORD or --password-file.")
+      description = "Authenticate as this user. A password here shows in process listings.")
   private @Nullable String user;
 
   @Option(names = "--password", paramLabel = "PASSWORD", description = "The user's password.")

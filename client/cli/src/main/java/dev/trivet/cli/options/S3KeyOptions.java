@@ -20,15 +20,14 @@ public final class S3KeyOptions {
   @Option(
       names = "--secret-key-file",
       paramLabel = "FILE",
-      description = "A file with the S3 secret key. Default: the variable AWS_SECRET_ACCESS_KEY.")
+      description = "The S3 secret key. Default: the variable AWS_SECRET_ACCESS_KEY.")
   private @Nullable Path secretKeyFile;
 
   @Option(
       names = "--region",
       paramLabel = "REGION",
       defaultValue = "us-east-1",
-      description =
-          "The S3 server's region (default: ${DEFAULT-VALUE}). If that server is Trivet, any region works.")
+      description = "The S3 region (default: ${DEFAULT-VALUE}). Trivet's own S3 accepts any.")
   private String region = "";
 
   /** An access key and the region to sign for. */

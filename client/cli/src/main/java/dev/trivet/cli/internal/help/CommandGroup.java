@@ -12,8 +12,7 @@ public enum CommandGroup {
   INSTALL("Install and run", "swarm", "demo", "serve", "volume-plugin", "csi"),
   VOLUMES("Volumes", "volume", "mount", "umount"),
   OBJECTS("Buckets and objects", "bucket", "blob"),
-  BACKUPS("Backups", "backup", "standby"),
-  OPERATE("Operate a cluster", "cluster", "doctor", "scrub", "webhook"),
+  OPERATE("Operate and back up", "cluster", "backup", "standby", "doctor", "scrub", "webhook"),
   ACCESS("Users and access", "user", "role", "access-key", "auth"),
   KEYS(
       "Key-value store",
@@ -27,7 +26,7 @@ public enum CommandGroup {
       "elect",
       "compact",
       "snapshot"),
-  TEST("Test and measure", "bench", "chaos", "test"),
+
   OTHER("Other commands");
 
   private final String title;
