@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.trivet.api.port.Served;
-import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import io.netty.handler.ssl.JdkSslContext;
 import java.io.DataInputStream;
@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -247,7 +246,7 @@ final class FramedConnectionsTest extends FramePorts {
     public void authenticate() {}
 
     @Override
-    public ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers) {
+    public ByteBuffer handle(int type, ByteBuffer payload, FrameService.Buffers buffers) {
       handled.incrementAndGet();
       return switch (type) {
         case ECHO -> payload;

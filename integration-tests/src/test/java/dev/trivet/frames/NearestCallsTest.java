@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.Served;
-import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,7 +122,7 @@ final class NearestCallsTest {
     public void authenticate() {}
 
     @Override
-    public ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers) {
+    public ByteBuffer handle(int type, ByteBuffer payload, FrameService.Buffers buffers) {
       onRequest.run();
       return UTF_8.encode(name);
     }

@@ -2,6 +2,7 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.extents.UploadFuzzTarget;
 import dev.trivet.frames.FrameFuzzTarget;
 import java.io.File;
 import java.nio.file.Files;
@@ -17,9 +18,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A short seeded Jazzer run of each of the {@link FuzzTargets} and of the frame parser. For a
- * longer search, set the properties {@code trivet.fuzz.runs} and {@code trivet.fuzz.seed}. A
- * failure shows its input in Base64.
+ * A short seeded Jazzer run of each of the {@link FuzzTargets}, of the frame parser and of the
+ * upload frames. For a longer search, set the properties {@code trivet.fuzz.runs} and {@code
+ * trivet.fuzz.seed}. A failure shows its input in Base64.
  */
 @Tag("long")
 final class FuzzIT {
@@ -29,11 +30,12 @@ final class FuzzIT {
   /** What the targets use. Jazzer reads every class on its path before it starts. */
   private static final Pattern NEEDED =
       Pattern.compile(
-          "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api");
+          "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api|grpc-stub");
 
   static Stream<Arguments> targets() {
     return Stream.of(
         Arguments.of(FrameFuzzTarget.class, FrameFuzzTarget.seeds()),
+        Arguments.of(UploadFuzzTarget.class, UploadFuzzTarget.seeds()),
         Arguments.of(FuzzTargets.Signature.class, FuzzTargets.Signature.seeds()),
         Arguments.of(FuzzTargets.Chunks.class, FuzzTargets.Chunks.seeds()),
         Arguments.of(FuzzTargets.Xml.class, FuzzTargets.Xml.seeds()),
@@ -47,7 +49,7 @@ final class FuzzIT {
     for (int i = 0; i < seeds.size(); i++) {
       Files.write(corpus.resolve("seed" + i), seeds.get(i));
     }
-    String tested = target == FrameFuzzTarget.class ? "dev.trivet.frames." : "dev.trivet.api.s3.";
+    String tested = target.isMemberClass() ? "dev.trivet.api.s3." : target.getPackageName() + ".";
     ProcessBuilder jazzer =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -54,6 +54,7 @@ import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.api.transfers.TransfersService;
 import dev.trivet.api.volumes.FramedReads;
+import dev.trivet.api.volumes.FramedUploads;
 import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
@@ -267,6 +268,16 @@ public final class ClientApi implements AutoCloseable {
     FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
     new FramedReads(floors.log(), floors.store(), floors.extents())
         .register(frames, monitoring.requests());
+    VolumesService volumes =
+        new VolumesService(
+            volumeLog,
+            floors.store(),
+            floors.extents(),
+            space,
+            new SecureRandom(),
+            authInterceptor,
+            floors.featureLevel());
+    FramedUploads.register(frames, volumes, monitoring.requests());
     List<BindableService> services =
         List.of(
             keys,
@@ -283,14 +294,7 @@ public final class ClientApi implements AutoCloseable {
             new ObjectsService(log, objects, authInterceptor, floors.limits(), headers::complete),
             new TransfersService(log, objects, authInterceptor),
             new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
-            new VolumesService(
-                volumeLog,
-                floors.store(),
-                floors.extents(),
-                space,
-                new SecureRandom(),
-                authInterceptor,
-                floors.featureLevel()),
+            volumes,
             new SharedMountsService(
                 log, floors.store(), floors.hub().mountSignals(), authInterceptor),
             admin,

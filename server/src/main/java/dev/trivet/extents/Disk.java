@@ -2,7 +2,6 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.io.DirectWriter;
 import dev.trivet.extents.io.DiskThreads;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.extents.io.DiskThreads.Task;
@@ -22,7 +21,10 @@ final class Disk {
   /** Syncs have their own limit, because an fsync may take a second and must not block reads. */
   private final DiskThreads syncs = new DiskThreads(6);
 
-  private final DirectWriter.Pool directWriters = new DirectWriter.Pool(6);
+  private final DiskThreads directWrites = new DiskThreads(6);
+
+  /** Separate, so that a small extent does not wait for large ones to reach the disk. */
+  private final DiskThreads cachedWrites = new DiskThreads(4);
 
   /**
    * At most one per operation. Direct, because the JDK would otherwise copy through its own buffer.
@@ -72,8 +74,14 @@ final class Disk {
     return syncs.start(task);
   }
 
-  DirectWriter.Pool directWriters() {
-    return directWriters;
+  /** Runs a write that bypasses the page cache. */
+  void writeDirect(Task task) throws IOException {
+    directWrites.run(task);
+  }
+
+  /** Runs a write to the page cache. */
+  void writeCached(Task task) throws IOException {
+    cachedWrites.run(task);
   }
 
   /** Whether bytes that were written cannot be read back. */

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
@@ -15,13 +17,15 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  * header, 40 bytes     magic 8 | version 4 | extent id 16 | began, log time in ms 8 | CRC32C 4
+ * padding              only in version 3: zeros up to 4 KiB
  * payload              0 to 1 GiB
  * block checksums      CRC32C of each block of payload, 4 bytes each; the last block may be short
  * tail, 28 bytes       payload length 8 | CRC64NVME of the payload 8 | CRC32C 4 | magic 8
  * </pre>
  *
- * <p>A block has 64 KiB in version 1 and 4 KiB in version 2, so that reading a database page
- * verifies only that page.
+ * <p>A block has 64 KiB in version 1 and 4 KiB from version 2 on, so that reading a database page
+ * verifies only that page. Version 3 aligns the payload for {@code O_DIRECT}. It is used only for
+ * large extents, because its padding takes a block of the disk.
  *
  * <p>The header's CRC covers what precedes it; the tail's covers the block checksums and what
  * precedes it in the tail. A later version may change all but the header's layout: its CRC is
@@ -30,7 +34,13 @@ import java.util.zip.CRC32C;
  */
 final class ExtentFormat {
   /** The newest version. */
-  static final int VERSION = 2;
+  static final int VERSION = 3;
+
+  /** The newest version without padding. */
+  static final int COMPACT_VERSION = 2;
+
+  /** The padding adds at most 1.6 % to an extent of this size. */
+  private static final int MIN_PADDED_BYTES = Chunk.HEAP_BYTES;
 
   /** Files of older versions can no longer be read. */
   static final int OLDEST_VERSION = 1;
@@ -38,7 +48,7 @@ final class ExtentFormat {
   /** The largest block of any version. */
   static final int BLOCK_BYTES = 64 << 10;
 
-  private static final int SMALL_BLOCK_BYTES = 4 << 10;
+  private static final int SMALL_BLOCK_BYTES = ExtentFrames.BLOCK_BYTES;
   static final long MAX_PAYLOAD_BYTES = 1L << 30;
   static final int HEADER_BYTES = 40;
   static final int TAIL_BYTES = 28;
@@ -48,9 +58,26 @@ final class ExtentFormat {
 
   private ExtentFormat() {}
 
-  /** The version to write: every build that may join at this feature level can read it. */
-  static int versionAt(int featureLevel) {
-    return featureLevel >= FeatureLevel.EXTENDED_STORAGE ? 2 : 1;
+  /**
+   * The version to write: every build that may join at this feature level can read it.
+   *
+   * @param knownBytes the payload has at least this size
+   */
+  static int versionAt(int featureLevel, long knownBytes) {
+    if (featureLevel >= FeatureLevel.LARGE_DATA && knownBytes >= MIN_PADDED_BYTES) {
+      return VERSION;
+    }
+    return featureLevel >= FeatureLevel.EXTENDED_STORAGE ? COMPACT_VERSION : 1;
+  }
+
+  static int payloadOffset(int version) {
+    return version > COMPACT_VERSION ? SMALL_BLOCK_BYTES : HEADER_BYTES;
+  }
+
+  static void checkPadding(ByteBuffer padding, ExtentId id) {
+    if (!padding.equals(ByteBuffer.allocate(padding.remaining()))) {
+      throw corrupt(id, "the padding after its header is not zero");
+    }
   }
 
   static int blockBytes(int version) {
@@ -131,7 +158,8 @@ final class ExtentFormat {
     long payloadBytes = tail.getLong(0);
     if (payloadBytes < 0
         || payloadBytes > MAX_PAYLOAD_BYTES
-        || HEADER_BYTES + payloadBytes + trailerBytes(version, payloadBytes) != fileBytes) {
+        || payloadOffset(version) + payloadBytes + trailerBytes(version, payloadBytes)
+            != fileBytes) {
       throw corrupt(
           id, "its file has " + fileBytes + " bytes, its trailer a payload of " + payloadBytes);
     }

@@ -26,6 +26,7 @@ final class ExtentReader implements AutoCloseable {
   private final FileChannel channel;
   private final long beganMillis;
   private final int blockBytes;
+  private final int payloadOffset;
   private final long size;
   private final long crc64;
 
@@ -38,10 +39,11 @@ final class ExtentReader implements AutoCloseable {
     beganMillis = ExtentFormat.beganMillis(header, id);
     int version = ExtentFormat.version(header);
     blockBytes = ExtentFormat.blockBytes(version);
+    payloadOffset = ExtentFormat.payloadOffset(version);
+    ExtentFormat.checkPadding(get(header.limit(), payloadOffset - header.limit()), id);
     ByteBuffer tail = get(fileBytes - ExtentFormat.TAIL_BYTES, ExtentFormat.TAIL_BYTES);
     size = ExtentFormat.payloadBytes(version, tail, fileBytes, id);
-    ByteBuffer trailer =
-        get(ExtentFormat.HEADER_BYTES + size, ExtentFormat.trailerBytes(version, size));
+    ByteBuffer trailer = get(payloadOffset + size, ExtentFormat.trailerBytes(version, size));
     ExtentFormat.check(trailer, id);
     crc64 = ExtentFormat.crc64(trailer);
   }
@@ -148,10 +150,10 @@ final class ExtentReader implements AutoCloseable {
   private ByteBuffer verified(ByteBuffer buffer, long from, long to) throws IOException {
     long start = from - from % blockBytes;
     int length = (int) Math.min(roundUp(to) - start, buffer.capacity());
-    fill(buffer.limit(length), ExtentFormat.HEADER_BYTES + start);
+    fill(buffer.limit(length), payloadOffset + start);
     long first = start / blockBytes;
     ByteBuffer checksums =
-        get(ExtentFormat.HEADER_BYTES + size + 4 * first, 4 * Math.ceilDiv(length, blockBytes));
+        get(payloadOffset + size + 4 * first, 4 * Math.ceilDiv(length, blockBytes));
     CRC32C crc = new CRC32C();
     int intact = 0;
     while (intact < length) {

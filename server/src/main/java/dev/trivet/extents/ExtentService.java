@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.PeerErrors;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentDiscardResponse;
 import dev.trivet.proto.peer.ExtentFrame;
@@ -19,14 +20,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Serves this node's extents to the other nodes on the peer port. It does not consult the state: a
  * received extent stays on disk until a log command references it or the sweeper removes it.
  *
  * <p>Limits: writes and reads beyond a fixed number are rejected with {@code TOO_MANY_REQUESTS}. A
- * write holds one frame, or four if it is pipelined, plus what the connection's flow control
- * admits.
+ * write holds one frame, plus what the connection's flow control admits.
  */
 public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private static final int MAX_WRITES = 128;
@@ -36,22 +37,33 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private final LocalExtents local;
   private final Semaphore writes = new Semaphore(MAX_WRITES);
   private final Semaphore reads = new Semaphore(MAX_READS);
+  private final LongAdder framedBytes = new LongAdder();
+  private final LongAdder grpcBytes = new LongAdder();
 
   public ExtentService(LocalExtents local) {
     this.local = local;
   }
 
+  /** Returns the handler of a new framed connection. */
+  public FrameService.Requests newConnection() {
+    return new FramedRequests(new IncomingCopy(local, writes), framedBytes);
+  }
+
+  /** The bytes of uploads that other nodes have sent in frames. */
+  public long framedBytes() {
+    return framedBytes.sum();
+  }
+
+  /** The bytes of uploads that other nodes have sent over gRPC. */
+  public long grpcBytes() {
+    return grpcBytes.sum();
+  }
+
   @Override
   public StreamObserver<ExtentWrite> write(StreamObserver<ExtentWritten> answer) {
     ServerCallStreamObserver<ExtentWritten> call = serverCall(answer);
-    WriteCall writing = new WriteCall(local, call, writes::release);
-    if (!writes.tryAcquire()) {
-      writing.refuse(tooMany("writes", MAX_WRITES));
-      return writing;
-    }
-    call.disableAutoRequest();
+    WriteCall writing = new WriteCall(new IncomingCopy(local, writes), call, grpcBytes);
     call.setOnCancelHandler(writing::abandon);
-    call.request(1);
     return writing;
   }
 

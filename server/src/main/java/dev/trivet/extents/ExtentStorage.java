@@ -1,6 +1,7 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
@@ -130,9 +131,16 @@ public interface ExtentStorage {
     /** Sends bytes, and blocks while a majority is slower than the caller. */
     void write(ByteBuffer bytes);
 
-    /** Sends immutable bytes, which need not be copied. */
+    /** Sends immutable bytes. */
     default void write(ByteString bytes) {
       bytes.asReadOnlyByteBufferList().forEach(this::write);
+    }
+
+    /**
+     * Sends the next bytes with their checksums. A pooled buffer may be retained instead of copied.
+     */
+    default void write(Chunk chunk) {
+      write(chunk.data());
     }
 
     /** Completes the extent. When this returns, it is fsynced on a majority of its holders. */

@@ -1,16 +1,19 @@
 package dev.trivet.extents;
 
+import static com.google.common.base.Preconditions.checkState;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.BlockChecksums;
 import dev.trivet.extents.io.ByteArrays;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.extents.io.DirectWriter;
 import dev.trivet.extents.io.DiskThreads.Pending;
+import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Folders;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -18,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class ExtentWriter implements AutoCloseable {
-  /** The maximum size of one {@link #append}. */
+  /** The maximum size of one {@link #append(ByteString)}. */
   static final int MAX_APPEND_BYTES = Disk.BUFFER_BYTES;
 
   /**
@@ -43,36 +45,42 @@ final class ExtentWriter implements AutoCloseable {
   private final Path part;
   private final Path whole;
   private final FileChannel channel;
-  private final int version;
-  private final int blockBytes;
-  private final ByteArrayOutputStream blockChecksums = new ByteArrayOutputStream();
-  private final CRC32C block = new CRC32C();
+  private final long beganMillis;
+
+  /** Null until the first bytes show whether the extent is large. */
+  private @Nullable Format format;
 
   /** Null after {@link #skipCrc64}. */
   private @Nullable Crc64Nvme payload = new Crc64Nvme();
 
-  /** Null if none was free. Each append is then written at once, through the page cache. */
-  private final @Nullable DirectWriter direct;
+  private final DirectWriter file;
 
   private Pending syncing = Pending.NONE;
   private long size;
   private long sizeAtLastSync;
-  private int bytesInBlock;
+
   private boolean mayUseReserve;
   private boolean isBroken;
   private boolean isEnded;
 
+  private record Format(int version, BlockChecksums checksums) {}
+
   private ExtentWriter(
-      LocalExtents owner, Disk disk, ExtentId id, Path whole, Path part, FileChannel channel) {
+      LocalExtents owner,
+      Disk disk,
+      ExtentId id,
+      Path whole,
+      Path part,
+      FileChannel channel,
+      long beganMillis) {
     this.owner = owner;
     this.disk = disk;
     this.id = id;
     this.whole = whole;
     this.part = part;
     this.channel = channel;
-    this.direct = disk.directWriters().tryOpen(part, channel);
-    this.version = owner.formatVersion();
-    this.blockBytes = ExtentFormat.blockBytes(version);
+    this.file = new DirectWriter(part, channel);
+    this.beganMillis = beganMillis;
   }
 
   static ExtentWriter create(
@@ -89,14 +97,7 @@ final class ExtentWriter implements AutoCloseable {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.WRITE);
-            ExtentWriter writer = new ExtentWriter(owner, disk, id, whole, part, channel);
-            try {
-              writer.putHeader(ExtentFormat.header(writer.version, id, beganMillis));
-            } catch (IOException e) {
-              writer.removePart(e);
-              throw e;
-            }
-            return writer;
+            return new ExtentWriter(owner, disk, id, whole, part, channel, beganMillis);
           });
     } catch (IOException e) {
       throw Disk.failure("creating " + part, e);
@@ -121,11 +122,6 @@ final class ExtentWriter implements AutoCloseable {
     return size;
   }
 
-  /** Whether it is one of the few writers that overlap the disk's work with the caller's. */
-  boolean isPipelined() {
-    return direct != null;
-  }
-
   /** Whether a payload write has failed, so that nothing more can be appended. */
   boolean isBroken() {
     return isBroken;
@@ -133,30 +129,36 @@ final class ExtentWriter implements AutoCloseable {
 
   /** Adds to the payload at most {@link #MAX_APPEND_BYTES}. */
   void append(ByteString bytes) {
-    int length = bytes.size();
-    if (length > MAX_APPEND_BYTES || size + length > ExtentFormat.MAX_PAYLOAD_BYTES) {
+    if (bytes.size() > MAX_APPEND_BYTES) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "a frame has at most "
-              + MAX_APPEND_BYTES
-              + " bytes and an extent "
+          "a frame has at most " + MAX_APPEND_BYTES + " bytes, got " + bytes.size());
+    }
+    ByteArrays.forEach(
+        bytes,
+        (array, offset, length) ->
+            append(Chunk.of(size, ByteBuffer.wrap(array, offset, length), null)));
+  }
+
+  /** Writes the next chunk from its own buffer, which is free again when this returns. */
+  void append(Chunk chunk) {
+    checkState(!isEnded && chunk.offset() == size, "a chunk of extent %s is out of order", id);
+    int length = chunk.length();
+    if (size + length > ExtentFormat.MAX_PAYLOAD_BYTES) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "an extent has at most "
               + ExtentFormat.MAX_PAYLOAD_BYTES
-              + ", got "
-              + length
-              + " at "
-              + size);
+              + " bytes, got "
+              + (size + length));
     }
     owner.space().requireRoom(length, mayUseReserve);
     if (payload != null) {
-      ByteArrays.forEach(bytes, payload::update);
+      payload.update(chunk.data());
     }
-    ByteArrays.forEach(bytes, this::updateBlockChecksums);
+    Format chosen = chooseFormat(length);
+    chosen.checksums().add(chunk);
     try {
       maybeStartSync();
-      if (direct != null) {
-        direct.append(bytes);
-      } else {
-        var _ = disk.withBuffer(buffer -> write(bytes, buffer));
-      }
+      write(chunk.data(), ExtentFormat.payloadOffset(chosen.version()) + size);
       size += length;
     } catch (IOException e) {
       isBroken = true;
@@ -178,18 +180,14 @@ final class ExtentWriter implements AutoCloseable {
               "extent %s arrived with %d bytes and CRC64 %016x, announced were %d and %016x",
               id, size, crc64, expectedBytes, expectedCrc64));
     }
-    if (bytesInBlock > 0) {
-      endBlock();
-    }
+    Format chosen = chooseFormat(0);
     try {
       // The kernel reports a failed write-back only once, so the last sync alone proves nothing.
       syncing.await();
       disk.sync(
           () -> {
-            if (direct != null) {
-              direct.finish();
-            }
-            put(ExtentFormat.trailer(blockChecksums.toByteArray(), size, crc64));
+            file.close();
+            writeHeaderAndTrailer(chosen, crc64);
             channel.force(true);
             channel.close();
             Files.move(part, whole, StandardCopyOption.ATOMIC_MOVE);
@@ -236,37 +234,54 @@ final class ExtentWriter implements AutoCloseable {
 
   private void removePart() throws IOException {
     try (channel;
-        direct) {
+        file) {
       Files.deleteIfExists(part);
     }
   }
 
-  private void removePart(IOException because) {
-    try {
-      removePart();
-    } catch (IOException e) {
-      because.addSuppressed(e);
+  private Format chooseFormat(int knownBytes) {
+    if (format == null) {
+      int version = owner.formatVersion(knownBytes);
+      format = new Format(version, new BlockChecksums(ExtentFormat.blockBytes(version)));
     }
+    return format;
   }
 
-  private void put(ByteBuffer bytes) throws IOException {
-    while (bytes.hasRemaining()) {
-      channel.write(bytes);
-    }
-  }
-
-  private void putHeader(ByteBuffer header) throws IOException {
-    if (direct != null) {
-      direct.append(ByteString.copyFrom(header));
+  private void write(ByteBuffer bytes, long offset) throws IOException {
+    // A small extent stays in the page cache, from which it is often read soon.
+    boolean isLarge = size + bytes.remaining() >= ExtentFrames.MAX_DATA_BYTES;
+    if (isLarge && DirectWriter.isAligned(bytes, offset)) {
+      disk.writeDirect(() -> file.write(bytes, offset));
     } else {
-      put(header);
+      disk.writeCached(() -> writeCached(bytes, offset));
     }
   }
 
-  private int write(ByteString bytes, ByteBuffer buffer) throws IOException {
-    bytes.copyTo(buffer);
-    put(buffer.flip());
-    return bytes.size();
+  /**
+   * The JDK would copy heap bytes to a direct buffer of their size, and keep one for each thread.
+   */
+  private void writeCached(ByteBuffer bytes, long offset) throws IOException {
+    if (bytes.isDirect() || bytes.remaining() <= ExtentFrames.BLOCK_BYTES) {
+      file.writeCached(bytes, offset);
+      return;
+    }
+    var _ =
+        disk.withBuffer(
+            buffer -> {
+              for (int at = 0; at < bytes.limit(); at += buffer.capacity()) {
+                int step = Math.min(buffer.capacity(), bytes.limit() - at);
+                file.writeCached(buffer.limit(step).put(0, bytes, at, step), offset + at);
+              }
+              return true;
+            });
+  }
+
+  private void writeHeaderAndTrailer(Format chosen, long crc64) throws IOException {
+    int payloadOffset = ExtentFormat.payloadOffset(chosen.version());
+    ByteBuffer header = ExtentFormat.header(chosen.version(), id, beganMillis);
+    writeCached(ByteBuffer.allocate(payloadOffset).put(header).clear(), 0);
+    writeCached(
+        ExtentFormat.trailer(chosen.checksums().finish(), size, crc64), payloadOffset + size);
   }
 
   private void maybeStartSync() throws IOException {
@@ -275,23 +290,5 @@ final class ExtentWriter implements AutoCloseable {
       syncing = disk.startSync(() -> channel.force(false));
       sizeAtLastSync = size;
     }
-  }
-
-  private void updateBlockChecksums(byte[] array, int offset, int length) {
-    for (int at = 0; at < length; ) {
-      int step = Math.min(length - at, blockBytes - bytesInBlock);
-      block.update(array, offset + at, step);
-      at += step;
-      bytesInBlock += step;
-      if (bytesInBlock == blockBytes) {
-        endBlock();
-      }
-    }
-  }
-
-  private void endBlock() {
-    blockChecksums.writeBytes(ByteBuffer.allocate(4).putInt((int) block.getValue()).array());
-    block.reset();
-    bytesInBlock = 0;
   }
 }

@@ -1,8 +1,9 @@
 package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.quorum.Destination;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.entry.ExtentId;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,8 @@ final class LocalDestination implements Destination {
   }
 
   @Override
-  public void write(ExtentFrame frame) {
-    begun().append(frame.getData());
+  public void write(Chunk chunk) {
+    begun().append(chunk);
   }
 
   @Override

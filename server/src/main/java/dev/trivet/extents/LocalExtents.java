@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentIndex.Copy;
 import dev.trivet.state.ExtentPresence;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import java.io.IOException;
@@ -172,8 +173,13 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     featureLevel = clusterFeatureLevel;
   }
 
-  int formatVersion() {
-    return ExtentFormat.versionAt(featureLevel.getAsInt());
+  int formatVersion(long knownBytes) {
+    return ExtentFormat.versionAt(featureLevel.getAsInt(), knownBytes);
+  }
+
+  /** Whether every member serves frames on its peer port. */
+  boolean peersServeFrames() {
+    return featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA;
   }
 
   /** The disk that holds the extents. */

@@ -33,10 +33,10 @@ public final class OfflineExtents {
         .build();
   }
 
-  /** Writes an extent in the newest format. */
+  /** Writes an extent in the newest format for small extents. */
   public void write(Extent extent, byte[] payload, long beganMillis) throws IOException {
     ExtentId id = ExtentId.of(extent.getId());
-    int blockBytes = ExtentFormat.blockBytes(ExtentFormat.VERSION);
+    int blockBytes = ExtentFormat.blockBytes(ExtentFormat.COMPACT_VERSION);
     ByteBuffer checksums =
         ByteBuffer.allocate(Integer.BYTES * Math.ceilDiv(payload.length, blockBytes));
     for (int at = 0; at < payload.length; at += blockBytes) {
@@ -47,7 +47,9 @@ public final class OfflineExtents {
     ByteBuffer trailer = ExtentFormat.trailer(checksums.array(), payload.length, extent.getCrc64());
     ByteBuffer file =
         ByteBuffer.allocate(ExtentFormat.HEADER_BYTES + payload.length + trailer.remaining());
-    file.put(ExtentFormat.header(ExtentFormat.VERSION, id, beganMillis)).put(payload).put(trailer);
+    file.put(ExtentFormat.header(ExtentFormat.COMPACT_VERSION, id, beganMillis))
+        .put(payload)
+        .put(trailer);
     files.createShard(id);
     Files.write(files.intact(id), file.array(), StandardOpenOption.CREATE_NEW);
   }

@@ -1,19 +1,22 @@
 package dev.trivet.extents;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.quorum.Destination;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentWrite;
 import dev.trivet.proto.peer.ExtentWritten;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import io.grpc.stub.BlockingClientCall;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Another node's disk. */
+/** Another node's disk over gRPC, below the feature level at which all nodes serve frames. */
 final class PeerDestination implements Destination {
   /** The final fsync of up to 16 MiB gets this multiple of a frame's timeout. */
   private static final int FINISH_FACTOR = 3;
@@ -51,8 +54,13 @@ final class PeerDestination implements Destination {
   }
 
   @Override
-  public void write(ExtentFrame frame) {
-    send(ExtentWrite.newBuilder().setFrame(frame).build());
+  public void write(Chunk chunk) {
+    ByteBuffer data = chunk.data();
+    while (data.hasRemaining()) {
+      long offset = chunk.offset() + data.position();
+      ByteString bytes = ByteString.copyFrom(data, Math.min(data.remaining(), Frames.MAX_BYTES));
+      send(ExtentWrite.newBuilder().setFrame(Frames.frame(offset, bytes)).build());
+    }
   }
 
   @Override

@@ -8,8 +8,12 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.quorum.Destination;
+import dev.trivet.extents.quorum.FramedDestination;
+import dev.trivet.extents.quorum.QuorumWrite;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.peer.frames.BufferQuota;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
@@ -55,11 +59,12 @@ public final class QuorumExtents implements ExtentStorage {
   static final int MAX_STREAMED = 24;
   static final int MAX_PROMPT = 8;
 
+  static final int MAX_BUFFERS = 12;
   private static final int MAX_STRAGGLERS = 32;
   private static final long UPLOAD_TURN_SECONDS = 5;
 
   /** No command may reference an extent whose upload began longer ago. */
-  private static final Duration MAX_UPLOAD = Duration.ofMinutes(45);
+  static final Duration MAX_UPLOAD = Duration.ofMinutes(45);
 
   /** A node that makes no progress for this long has failed. */
   static final Duration STALL = Duration.ofSeconds(10);
@@ -84,6 +89,7 @@ public final class QuorumExtents implements ExtentStorage {
   private final Semaphore streamed = new Semaphore(MAX_STREAMED, true);
   private final Semaphore prompt = new Semaphore(MAX_PROMPT, true);
   private final Semaphore stragglers = new Semaphore(MAX_STRAGGLERS);
+  private final BufferQuota buffers = BufferQuota.large(MAX_BUFFERS);
 
   /**
    * Opens nothing. The caller owns the arguments, which must outlive this object.
@@ -164,7 +170,10 @@ public final class QuorumExtents implements ExtentStorage {
       }
       for (Member other : network.others()) {
         if (target.includes(other)) {
-          destinations.add(new PeerDestination(network, other, stall, MAX_UPLOAD));
+          destinations.add(
+              local.peersServeFrames()
+                  ? new FramedDestination(network, other, stall)
+                  : new PeerDestination(network, other, stall, MAX_UPLOAD));
         }
       }
       ExtentHeader header =
@@ -346,6 +355,11 @@ public final class QuorumExtents implements ExtentStorage {
    */
   public long leftOutCount() {
     return leftOut.get();
+  }
+
+  /** For the chunks that uploads are filling or have queued. */
+  BufferQuota buffers() {
+    return buffers;
   }
 
   void noteLeftOut(int copies) {

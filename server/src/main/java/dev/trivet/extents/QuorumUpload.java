@@ -1,20 +1,28 @@
 package dev.trivet.extents;
 
+import static com.google.common.base.Preconditions.checkState;
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.io.ByteArrays;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.extents.io.Crc64Nvme;
+import dev.trivet.extents.quorum.QuorumWrite;
+import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.peer.frames.FrameBuffer;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
-/** An upload of one extent to its holders. Splits the caller's bytes into frames. */
+/**
+ * An upload of one extent to its holders, in chunks. These are in pooled buffers if possible. If
+ * slow senders or a hanging node hold all of those, it uses the heap instead of waiting for them.
+ */
 final class QuorumUpload implements ExtentStorage.Upload {
-  /** Smaller writes are collected: a frame of their own would cost more than the copy. */
-  private static final int MIN_UNCOPIED_BYTES = 64 << 10;
 
   private static final long MIN_ADVISED_BYTES = 16 << 20;
 
@@ -25,9 +33,16 @@ final class QuorumUpload implements ExtentStorage.Upload {
   private final UploadDeadline deadline;
   private final QuorumExtents extents;
   private final Crc64Nvme payload = new Crc64Nvme();
-  private byte[] frame = {};
-  private int filled;
+
+  /** The bytes after the last chunk; null if there are none. */
+  private @Nullable ByteBuffer collected;
+
+  /** The memory of {@link #collected}, unless that is on the heap. */
+  private @Nullable FrameBuffer pooled;
+
+  /** The bytes in the chunks so far. */
   private long size;
+
   private boolean isEnded;
 
   /**
@@ -51,16 +66,23 @@ final class QuorumUpload implements ExtentStorage.Upload {
 
   @Override
   public void write(ByteBuffer bytes) {
-    send(bytes.remaining(), () -> cut(bytes));
+    send(bytes.remaining(), () -> collect(bytes));
   }
 
   @Override
   public void write(ByteString bytes) {
-    send(bytes.size(), () -> cut(bytes));
+    send(bytes.size(), () -> bytes.asReadOnlyByteBufferList().forEach(this::collect));
+  }
+
+  @Override
+  public void write(Chunk chunk) {
+    checkState(collected == null && chunk.offset() == size, "a chunk is out of order");
+    send(chunk.length(), () -> forward(chunk));
   }
 
   private void send(int length, Runnable sending) {
     requireOpen();
+    int filled = collected == null ? 0 : collected.position();
     if (size + filled + length > ExtentFormat.MAX_PAYLOAD_BYTES) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an extent has at most "
@@ -78,30 +100,37 @@ final class QuorumUpload implements ExtentStorage.Upload {
     }
   }
 
-  private void cut(ByteString bytes) {
-    if (bytes.size() < MIN_UNCOPIED_BYTES) {
-      bytes.asReadOnlyByteBufferList().forEach(this::cut);
+  private void forward(Chunk chunk) {
+    FrameBuffer buffer = chunk.buffer();
+    if (buffer != null
+        && buffer.isLarge()
+        && quorumWrite.awaitBuffer(() -> buffer.tryMoveTo(extents.buffers()))) {
+      offer(chunk);
       return;
     }
-    sendCollected();
-    for (int at = 0; at < bytes.size(); at += Frames.MAX_BYTES) {
-      sendFrame(bytes.substring(at, Math.min(bytes.size(), at + Frames.MAX_BYTES)));
+    for (int at = 0; at < chunk.length(); at += Chunk.HEAP_BYTES) {
+      offer(chunk.copyToHeap(at));
     }
   }
 
-  private void cut(ByteBuffer bytes) {
+  private void collect(ByteBuffer bytes) {
     while (bytes.hasRemaining()) {
-      if (filled == 0) {
-        // The previous array is still queued for the replicas.
-        frame = new byte[Frames.MAX_BYTES];
+      if (collected == null) {
+        collected =
+            quorumWrite.awaitBuffer(this::tryTakeBuffer)
+                ? requireNonNull(pooled).slice(ExtentFrames.MAX_DATA_BYTES)
+                : ByteBuffer.allocate(Chunk.HEAP_BYTES);
       }
-      int step = Math.min(bytes.remaining(), frame.length - filled);
-      bytes.get(frame, filled, step);
-      filled += step;
-      if (filled == frame.length) {
+      dev.trivet.frames.Frames.move(bytes, collected);
+      if (!collected.hasRemaining()) {
         sendCollected();
       }
     }
+  }
+
+  private boolean tryTakeBuffer() {
+    pooled = extents.buffers().take(Duration.ZERO);
+    return pooled != null;
   }
 
   @Override
@@ -142,20 +171,32 @@ final class QuorumUpload implements ExtentStorage.Upload {
       isEnded = true;
       quorumWrite.abandon();
     }
+    dropCollected();
     uploadPermit.end();
   }
 
   private void sendCollected() {
-    if (filled > 0) {
-      sendFrame(UnsafeByteOperations.unsafeWrap(frame, 0, filled));
-      filled = 0;
+    if (collected != null) {
+      try {
+        offer(Chunk.of(size, collected.flip(), pooled));
+      } finally {
+        dropCollected();
+      }
     }
   }
 
-  private void sendFrame(ByteString bytes) {
-    ByteArrays.forEach(bytes, payload::update);
-    quorumWrite.offer(Frames.frame(size, bytes).build());
-    size += bytes.size();
+  private void dropCollected() {
+    collected = null;
+    if (pooled != null) {
+      pooled.release();
+      pooled = null;
+    }
+  }
+
+  private void offer(Chunk chunk) {
+    quorumWrite.offer(chunk);
+    payload.update(chunk.data());
+    size += chunk.length();
   }
 
   private void requireOpen() {

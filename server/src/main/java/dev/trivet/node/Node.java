@@ -8,6 +8,7 @@ import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
+import dev.trivet.api.port.grpc.PortCredentials;
 import dev.trivet.api.s3.S3Options;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.scrub.LocalScrub;
@@ -221,6 +222,7 @@ public final class Node implements AutoCloseable {
           "the peer ports listen beyond loopback without authentication: anyone who reaches them"
               + " has full access. Set --secret, or --peer-cert, --peer-key and --peer-ca");
     }
+    ExtentService extentService = new ExtentService(localExtents);
     closer.add(
         PeerServer.start(
             options.bind(options.addresses().peer()),
@@ -231,11 +233,12 @@ public final class Node implements AutoCloseable {
                 replica.peerService(),
                 lessor.peerService(),
                 journals.service(),
-                new ExtentService(localExtents),
+                extentService,
                 scrub,
                 recent,
                 report),
-            List.of(joinCalls, exchange)));
+            List.of(joinCalls, exchange),
+            new PeerServer.Framed(extentService::newConnection, PortCredentials::ofPeerPort)));
     exchange.start();
     LeaderDuties duties =
         closer.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));

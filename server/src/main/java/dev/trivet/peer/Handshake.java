@@ -13,6 +13,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The metadata that identifies the caller and the receiver of every call between members. */
 final class Handshake {
@@ -65,21 +66,22 @@ final class Handshake {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      String cluster = String.valueOf(headers.get(CLUSTER));
-      String to = String.valueOf(headers.get(TO));
+      TrivetException rejection =
+          check(String.valueOf(headers.get(CLUSTER)), String.valueOf(headers.get(TO)));
+      return rejection == null ? next.startCall(call, headers) : refuse(call, rejection);
+    }
+
+    /** Returns null if the call is for this node. */
+    @Nullable TrivetException check(String cluster, String to) {
       if (!cluster.equals(clusterId)) {
-        return refuse(
-            call,
-            ErrorCode.WRONG_CLUSTER.exception(
-                "the caller belongs to cluster " + cluster + ", this node to " + clusterId));
+        return ErrorCode.WRONG_CLUSTER.exception(
+            "the caller belongs to cluster " + cluster + ", this node to " + clusterId);
       }
       if (!to.equals(self.incarnation())) {
-        return refuse(
-            call,
-            ErrorCode.NOT_A_MEMBER.exception(
-                "the call is for incarnation " + to + ", this node is " + self.incarnation()));
+        return ErrorCode.NOT_A_MEMBER.exception(
+            "the call is for incarnation " + to + ", this node is " + self.incarnation());
       }
-      return next.startCall(call, headers);
+      return null;
     }
   }
 

@@ -1,5 +1,10 @@
 package dev.trivet.peer;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.peer.frames.PeerConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.Channel;
@@ -29,6 +34,9 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private final Member self;
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
+
+  @GuardedBy("this") private final Map<Place, PeerConnections> framed = new HashMap<>();
+
   private boolean isSelfVoter;
   private boolean isSelfMember;
   private boolean isClosed;
@@ -70,6 +78,11 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
               }
               return isGone;
             });
+    for (Place place : List.copyOf(framed.keySet())) {
+      if (!open.containsKey(place)) {
+        requireNonNull(framed.remove(place)).close();
+      }
+    }
   }
 
   /** The key of a channel. It omits the role, so that the channel survives a promotion. */
@@ -101,6 +114,31 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
 
   @Override
   public synchronized Channel channel(Member member) {
+    return ClientInterceptors.intercept(
+        managed(member), new Handshake.Introduction(clusterId, self, member));
+  }
+
+  @Override
+  public synchronized PeerConnections frames(Member member) {
+    // The channel's keepalive detects a dead host, for which each upload would otherwise wait.
+    boolean isDown = managed(member).getState(true) == ConnectivityState.TRANSIENT_FAILURE;
+    Certificates certificates = trust.certificates();
+    PeerConnections connections =
+        framed.computeIfAbsent(
+            Place.of(member),
+            place ->
+                new PeerConnections(
+                    place.address(),
+                    certificates == null ? null : TlsContexts.ofPeerChannel(certificates),
+                    FramedHandshake.hello(trust.secret(), clusterId, self, member)));
+    if (isDown) {
+      connections.closeIdle();
+      throw ErrorCode.UNREACHABLE.exception("failed to connect to " + member.peerAddress());
+    }
+    return connections;
+  }
+
+  @GuardedBy("this") private ManagedChannel managed(Member member) {
     if (isClosed) {
       throw new IllegalStateException("the channels are closed");
     }
@@ -111,8 +149,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
       // for that long.
       channel.resetConnectBackoff();
     }
-    return ClientInterceptors.intercept(
-        channel, new Handshake.Introduction(clusterId, self, member));
+    return channel;
   }
 
   @Override
@@ -120,6 +157,8 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
     isClosed = true;
     open.values().forEach(ManagedChannel::shutdownNow);
     open.clear();
+    framed.values().forEach(PeerConnections::close);
+    framed.clear();
   }
 
   /**

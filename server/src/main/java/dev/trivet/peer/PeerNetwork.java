@@ -1,5 +1,7 @@
 package dev.trivet.peer;
 
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.peer.frames.PeerConnections;
 import io.grpc.Channel;
 import java.util.List;
 
@@ -26,4 +28,13 @@ public interface PeerNetwork {
    * need a deadline.
    */
   Channel channel(Member member);
+
+  /**
+   * The framed connections to another member, which has them from feature level 7 on.
+   *
+   * @throws dev.trivet.errors.TrivetException UNREACHABLE if the member is known to be down
+   */
+  default PeerConnections frames(Member member) {
+    throw ErrorCode.UNIMPLEMENTED.exception("this network has no framed connections");
+  }
 }

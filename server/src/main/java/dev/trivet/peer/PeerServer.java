@@ -1,6 +1,8 @@
 package dev.trivet.peer;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.trivet.peer.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import dev.trivet.proto.peer.LeasesGrpc;
@@ -10,6 +12,7 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -23,6 +26,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The peer port, with services that require the handshake and services open to non-members.
@@ -43,7 +49,21 @@ public final class PeerServer implements AutoCloseable {
   private final Server server;
   private final ExecutorService calls;
 
-  private PeerServer(Server server, ExecutorService calls) {
+  private final @Nullable FrameConnections frames;
+
+  /**
+   * What a port needs to serve framed connections of members too.
+   *
+   * @param connections creates the handler of each connection
+   * @param negotiation returns credentials that add TLS and tell frames from gRPC; the caller
+   *     supplies it because only one package may use gRPC's internal API
+   */
+  public record Framed(
+      Supplier<FrameService.Requests> connections,
+      BiFunction<FrameConnections, PeerTrust, ServerCredentials> negotiation) {}
+
+  private PeerServer(Server server, ExecutorService calls, @Nullable FrameConnections frames) {
+    this.frames = frames;
     this.server = server;
     this.calls = calls;
   }
@@ -65,41 +85,68 @@ public final class PeerServer implements AutoCloseable {
       List<BindableService> guarded,
       List<BindableService> open)
       throws IOException {
+    return start(address, trust, clusterId, self, guarded, open, null);
+  }
+
+  /** The same, with framed connections unless {@code framed} is null. */
+  public static PeerServer start(
+      InetSocketAddress address,
+      PeerTrust trust,
+      String clusterId,
+      Member self,
+      List<BindableService> guarded,
+      List<BindableService> open,
+      @Nullable Framed framed)
+      throws IOException {
     ExecutorService calls =
         Executors.newCachedThreadPool(Thread.ofPlatform().name("peer-call-", 0).daemon().factory());
-    NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(address)
-            .channelType(EpollServerSocketChannel.class)
-            .bossEventLoopGroup(NetworkLoops.group())
-            .workerEventLoopGroup(NetworkLoops.group())
-            .withChildOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(64, 2048, MAX_READ_BYTES))
-            .executor(MoreExecutors.directExecutor())
-            .callExecutor(new CallThreads(calls))
-            .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-            .intercept(new Handshake.Gatekeeper(trust.secret()))
-            .maxInboundMessageSize(PeerChannels.MAX_MESSAGE_BYTES)
-            .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-            .keepAliveTime(10, TimeUnit.SECONDS)
-            .keepAliveTimeout(4, TimeUnit.SECONDS)
-            .permitKeepAliveTime(5, TimeUnit.SECONDS)
-            .permitKeepAliveWithoutCalls(true);
-    Certificates certificates = trust.certificates();
-    if (certificates != null) {
-      builder.sslContext(TlsContexts.ofPeerPort(certificates));
-    }
     Handshake.Doorkeeper doorkeeper = new Handshake.Doorkeeper(clusterId, self);
+    FrameConnections frames = null;
+    NettyServerBuilder builder;
+    if (framed == null) {
+      builder = grpcOnly(address, trust.certificates());
+    } else {
+      frames =
+          FrameConnections.ofPeers(
+              new FramedHandshake(trust.secret(), doorkeeper, framed.connections()));
+      builder = NettyServerBuilder.forAddress(address, framed.negotiation().apply(frames, trust));
+    }
+    builder
+        .channelType(EpollServerSocketChannel.class)
+        .bossEventLoopGroup(NetworkLoops.group())
+        .workerEventLoopGroup(NetworkLoops.group())
+        .withChildOption(
+            ChannelOption.RECVBUF_ALLOCATOR,
+            new AdaptiveRecvByteBufAllocator(64, 2048, MAX_READ_BYTES))
+        .executor(MoreExecutors.directExecutor())
+        .callExecutor(new CallThreads(calls))
+        .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+        .intercept(new Handshake.Gatekeeper(trust.secret()))
+        .maxInboundMessageSize(PeerChannels.MAX_MESSAGE_BYTES)
+        .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(4, TimeUnit.SECONDS)
+        .permitKeepAliveTime(5, TimeUnit.SECONDS)
+        .permitKeepAliveWithoutCalls(true);
+
     for (BindableService service : guarded) {
       builder.addService(ServerInterceptors.intercept(service, doorkeeper));
     }
     open.forEach(builder::addService);
     try {
-      return new PeerServer(builder.build().start(), calls);
+      return new PeerServer(builder.build().start(), calls, frames);
     } catch (IOException e) {
       calls.shutdown();
       throw e;
     }
+  }
+
+  private static NettyServerBuilder grpcOnly(
+      InetSocketAddress address, @Nullable Certificates certificates) {
+    NettyServerBuilder builder = NettyServerBuilder.forAddress(address);
+    return certificates == null
+        ? builder
+        : builder.sslContext(TlsContexts.ofPeerPort(certificates));
   }
 
   /** Which thread a call runs on. */
@@ -119,6 +166,9 @@ public final class PeerServer implements AutoCloseable {
   @Override
   public void close() {
     server.shutdownNow();
+    if (frames != null) {
+      frames.close();
+    }
     try {
       if (!server.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
         System.getLogger(PeerServer.class.getName())

@@ -10,6 +10,8 @@ import dev.trivet.api.etcd.Schemes;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.Served;
+import dev.trivet.api.port.grpc.PortCredentials;
+import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.volumes.JournalAppends;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
@@ -71,6 +73,7 @@ public final class ApiNode implements AutoCloseable {
   public final Lessor lessor;
   final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
   public final LocalExtents local;
+  public final ExtentService extentService;
   private final PeerChannels channels;
   private final PeerServer peerServer;
   private final SegmentFiles segments;
@@ -113,6 +116,7 @@ public final class ApiNode implements AutoCloseable {
     local.follow(replica::featureLevel);
     segments = SegmentFiles.open(directory, self.id(), () -> !disk.usage().isNearlyFull());
     journals = new JournalDuties(replica, store, channels, segments);
+    extentService = new ExtentService(local);
     peerServer =
         PeerServer.start(
             address(self.peerAddress()),
@@ -123,10 +127,11 @@ public final class ApiNode implements AutoCloseable {
                 replica.peerService(),
                 lessor.peerService(),
                 journals.service(),
-                new ExtentService(local),
+                extentService,
                 recent,
                 report),
-            List.of());
+            List.of(),
+            new PeerServer.Framed(extentService::newConnection, PortCredentials::ofPeerPort));
     hub.start(
         failure -> {
           throw new AssertionError(failure);
@@ -169,6 +174,11 @@ public final class ApiNode implements AutoCloseable {
     port.start();
     channel =
         NettyChannelBuilder.forTarget("dns:///" + self.clientAddress()).usePlaintext().build();
+  }
+
+  /** An S3 port for this node, which the caller starts and closes. */
+  public S3Port newS3Port(Path spool) {
+    return new S3Port(api.objects(), api.accessKeys(), List.of(), null, spool, api.monitoring());
   }
 
   public Served served() {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
@@ -62,7 +63,8 @@ final class Bytes {
 
   /** Flips a bit in one of an extent's blocks. */
   static void flipBlock(Path file, int number) throws IOException {
-    flip(file, ExtentFormat.HEADER_BYTES + number * ExtentFormat.BLOCK_BYTES + 1000);
+    int version = ExtentFormat.version(ByteBuffer.wrap(Files.readAllBytes(file)));
+    flip(file, ExtentFormat.payloadOffset(version) + number * ExtentFormat.BLOCK_BYTES + 1000);
   }
 
   /** What a sink was given. */

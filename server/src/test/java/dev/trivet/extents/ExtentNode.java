@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import dev.trivet.api.port.grpc.PortCredentials;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
@@ -9,6 +10,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.StateMachine;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
@@ -32,6 +34,7 @@ final class ExtentNode implements AutoCloseable {
 
   final AtomicLong freeBytes = new AtomicLong(1L << 40);
   final LocalExtents local;
+  final ExtentService service;
   final Store store;
   final StateMachine state;
   final PeerChannels channels;
@@ -44,15 +47,17 @@ final class ExtentNode implements AutoCloseable {
   private final Path folder;
   private final PeerServer server;
 
-  ExtentNode(Path folder, Member self, List<Member> members) throws IOException {
+  ExtentNode(Path folder, Member self, List<Member> members, PeerTrust trust) throws IOException {
     this.folder = folder;
     store = Store.open(folder.resolve("store"), StoreOptions.DEFAULT);
     local =
         LocalExtents.open(
             folder.resolve("extents"),
             new DiskSpace(() -> new DiskSpace.Usage(1L << 40, freeBytes.get(), 0)));
+    local.follow(() -> FeatureLevel.HIGHEST);
+    service = new ExtentService(local);
     state = new StateMachine(store, local.ofMember(self.name()));
-    channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, members);
+    channels = new PeerChannels(trust, CLUSTER, self, members);
     placement = new Placement(store, channels, local.space()::room);
     fetcher = new MissingFetcher(local, placement);
     extents =
@@ -62,11 +67,12 @@ final class ExtentNode implements AutoCloseable {
     server =
         PeerServer.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
-            PeerTrust.NONE,
+            trust,
             CLUSTER,
             self,
-            List.of(new ExtentService(local)),
-            List.of());
+            List.of(service),
+            List.of(),
+            new PeerServer.Framed(service::newConnection, PortCredentials::ofPeerPort));
   }
 
   /** Returns when all others can be called: after a failure a channel needs a while. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.failing.BadSector;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
@@ -20,7 +21,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @ParameterizedClass
-@ValueSource(ints = {0, FeatureLevel.EXTENDED_STORAGE})
+@ValueSource(ints = {0, FeatureLevel.EXTENDED_STORAGE, FeatureLevel.LARGE_DATA})
 final class LocalExtentsTest {
   private static final ExtentId ID = ExtentId.parse("0123456789abcdef0123456789abcdef");
   private static final int BLOCK = ExtentFormat.BLOCK_BYTES;
@@ -58,24 +58,47 @@ final class LocalExtentsTest {
   }
 
   @Test
-  void aLargeFileIsTheSameWhetherOrNotItsWriterIsPipelined() throws IOException {
+  void aLargeFileIsTheSameHoweverItsBytesArrive() throws IOException {
     byte[] payload = Bytes.random(new Random(1), (9 << 20) + 5);
     LocalExtents local = open();
     Bytes.store(local, ID, payload);
-    Path pipelined = Files.move(file(), folder.resolve("pipelined"));
+    Path fromHeap = Files.move(file(), folder.resolve("from-heap"));
     local.delete(ID);
-    List<ExtentWriter> others =
-        IntStream.range(0, 7).mapToObj(i -> local.receive(new ExtentId(0, i), 1)).toList();
+    ByteBuffer aligned = ByteBuffer.allocateDirect(2 << 20).alignedSlice(4096);
+    int[] lengths = {1 << 20, 5000, 8192, 3192, 1 << 20};
 
-    Bytes.store(local, ID, payload);
-    others.forEach(ExtentWriter::close);
-
-    assertThat(others.getLast().isPipelined()).isFalse();
-    assertThat(Files.mismatch(file(), pipelined)).isEqualTo(-1);
-    assertThat(Arrays.mismatch(readAll(file()), payload)).isEqualTo(-1);
-    try (ExtentWriter next = local.receive(new ExtentId(0, 0), 1)) {
-      assertThat(next.isPipelined()).isTrue();
+    try (ExtentWriter writer = local.receive(ID, 1)) {
+      for (int i = 0; writer.size() < payload.length; i++) {
+        int at = (int) writer.size();
+        aligned
+            .clear()
+            .put(payload, at, Math.min(lengths[i % lengths.length], payload.length - at));
+        writer.append(Chunk.of(at, aligned.flip(), null));
+      }
+      writer.complete(payload.length, Bytes.crc64(payload));
     }
+
+    assertThat(Files.mismatch(file(), fromHeap)).isEqualTo(-1);
+    assertThat(Arrays.mismatch(readAll(file()), payload)).isEqualTo(-1);
+  }
+
+  @Test
+  void aTinyExtentFitsIntoOneBlockOfTheDisk() throws IOException {
+    Bytes.store(open(), ID, new byte[4024]);
+
+    assertThat(file()).hasSize(4096);
+  }
+
+  @Test
+  void aLargeExtentIsPaddedOnlyIfEveryMemberCanReadThat() throws IOException {
+    byte[] payload = Bytes.random(new Random(7), 1 << 20);
+    Bytes.store(open(), ID, payload);
+    int start = featureLevel >= FeatureLevel.LARGE_DATA ? 4096 : 40;
+
+    assertThat(ByteBuffer.wrap(Files.readAllBytes(file()), start, payload.length))
+        .isEqualTo(ByteBuffer.wrap(payload));
+    Bytes.flip(file(), 2000);
+    assertFails(ErrorCode.DATA_CORRUPT, () -> readAll(file()));
   }
 
   @Test
@@ -233,7 +256,7 @@ final class LocalExtentsTest {
   @ValueSource(ints = {10, ExtentFormat.HEADER_BYTES + BLOCK + 10})
   void whatTheDiskDoesNotGiveBackIsDamageAndItsGoodNeighboursAreRead(int badByte)
       throws IOException {
-    byte[] payload = Bytes.random(new Random(4), 4 * BLOCK);
+    byte[] payload = Bytes.random(new Random(4), 4 * BLOCK - 1);
     int good = badByte / BLOCK * BLOCK;
     Bytes.store(open(), ID, payload);
     LocalExtents local = LocalExtents.open(BadSector.in(folder, badByte));

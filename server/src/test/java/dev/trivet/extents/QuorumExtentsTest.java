@@ -9,6 +9,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.proto.blobs.Extent;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Folders;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -45,6 +46,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 final class QuorumExtentsTest {
@@ -197,18 +200,25 @@ final class QuorumExtentsTest {
     nodes.stop(0);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.LARGE_DATA})
   @Timeout(60)
-  void aNodeWhoseDiskHangsIsDroppedBecauseTheOthersAreAhead() throws IOException {
+  void aNodeWhoseDiskHangsIsDroppedBecauseTheOthersAreAhead(int featureLevel) throws IOException {
+    nodes.node(0).local.follow(() -> featureLevel);
+    HungDisk hung = new HungDisk();
     byte[] payload = Bytes.random(new Random(7), 20 * MIB);
     QuorumExtents patient = extents(nodes.node(0), Duration.ofHours(1));
     nodes.stop(2);
     ExtentId id;
-    try (PeerServer _ = nodes.serve(2, new HungDisk())) {
+    try (PeerServer _ = nodes.serve(2, hung, hung.framed())) {
       nodes.node(0).awaitOthers();
       try (ExtentStorage.Upload upload = patient.begin()) {
         upload.write(ByteBuffer.wrap(payload));
         id = ExtentId.of(upload.finish().getId());
+        await().until(() -> patient.buffers().available() == QuorumExtents.MAX_BUFFERS);
+      } finally {
+        hung.recover();
+        nodes.node(0).local.follow(() -> FeatureLevel.HIGHEST);
       }
     }
 

@@ -3,11 +3,13 @@ package dev.trivet.extents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.quorum.Destination;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +41,7 @@ final class ReserveTest {
             .setId(new ExtentId(0, id).toByteString())
             .setMayUseReserve(mayUseReserve)
             .build());
-    destination.write(Frames.frame(0, ByteString.copyFrom(PAYLOAD)).build());
+    destination.write(Chunk.of(0, ByteBuffer.wrap(PAYLOAD), null));
     destination.finish(
         ExtentEnd.newBuilder().setSizeBytes(PAYLOAD.length).setCrc64(Bytes.crc64(PAYLOAD)).build());
   }

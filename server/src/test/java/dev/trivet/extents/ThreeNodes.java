@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Three voters, and optionally learners, on loopback, each of which can be stopped and started
@@ -25,6 +26,7 @@ import java.util.Map;
  */
 final class ThreeNodes implements AutoCloseable {
   private final Path folder;
+  private final PeerTrust trust;
   private final List<Member> members = new ArrayList<>();
   private final Map<Integer, ExtentNode> running = new HashMap<>();
 
@@ -33,6 +35,11 @@ final class ThreeNodes implements AutoCloseable {
   }
 
   ThreeNodes(Path folder, int learners) throws IOException {
+    this(folder, learners, PeerTrust.NONE);
+  }
+
+  ThreeNodes(Path folder, int learners, PeerTrust trust) throws IOException {
+    this.trust = trust;
     this.folder = folder;
     List<Integer> ports = Ports.free(3 + learners);
     for (int i = 0; i < ports.size(); i++) {
@@ -58,7 +65,7 @@ final class ThreeNodes implements AutoCloseable {
   }
 
   void start(int i) throws IOException {
-    running.put(i, new ExtentNode(folder(i), members.get(i), members));
+    running.put(i, new ExtentNode(folder(i), members.get(i), members, trust));
   }
 
   void stop(int i) {
@@ -76,13 +83,19 @@ final class ThreeNodes implements AutoCloseable {
 
   /** Another service in a stopped node's place. */
   PeerServer serve(int i, BindableService service) throws IOException {
+    return serve(i, service, null);
+  }
+
+  PeerServer serve(int i, BindableService service, PeerServer.@Nullable Framed framed)
+      throws IOException {
     return PeerServer.start(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port(i)),
         PeerTrust.NONE,
         ExtentNode.CLUSTER,
         members.get(i),
         List.of(service),
-        List.of());
+        List.of(),
+        framed);
   }
 
   /** How many of the running nodes hold it. */

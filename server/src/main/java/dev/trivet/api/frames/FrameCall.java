@@ -1,9 +1,9 @@
 package dev.trivet.api.frames;
 
 import dev.trivet.api.auth.ConnectionCaller;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import java.nio.ByteBuffer;
-import java.util.function.IntFunction;
 
 /**
  * A request. Its buffers are direct, and are reused once the response has been sent.
@@ -15,4 +15,4 @@ public record FrameCall(
     ConnectionCaller caller,
     Attributes connection,
     ByteBuffer payload,
-    IntFunction<ByteBuffer> buffers) {}
+    FrameService.Buffers buffers) {}

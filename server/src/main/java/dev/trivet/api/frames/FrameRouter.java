@@ -3,20 +3,25 @@ package dev.trivet.api.frames;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.edge.Statuses;
-import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.Frames;
 import dev.trivet.peer.Member;
+import dev.trivet.peer.frames.FrameService;
+import dev.trivet.store.StoreException;
 import io.grpc.Attributes;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.function.IntFunction;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The handlers of a node by frame type. Thread-safe once the port has started. */
 public final class FrameRouter implements FrameService {
   private final @Nullable FrameHandler[] handlers = new FrameHandler[256];
+  private final Map<Integer, Supplier<ConnectionHandler>> factories = new HashMap<>();
   private final Member self;
   private final AuthInterceptor guard;
 
@@ -31,10 +36,22 @@ public final class FrameRouter implements FrameService {
    * journals.
    */
   public void register(int type, FrameHandler handler) {
-    if (type <= Frames.HELLO || handlers[type] != null) {
+    requireFree(type);
+    handlers[type] = handler;
+  }
+
+  /** The same for types that share a handler, of which each connection gets its own. */
+  public void registerPerConnection(List<Integer> types, Supplier<ConnectionHandler> factory) {
+    for (int type : types) {
+      requireFree(type);
+      factories.put(type, factory);
+    }
+  }
+
+  private void requireFree(int type) {
+    if (type <= Frames.HELLO || handlers[type] != null || factories.containsKey(type)) {
       throw new IllegalArgumentException("frame type " + type + " is taken");
     }
-    handlers[type] = handler;
   }
 
   @Override
@@ -45,21 +62,36 @@ public final class FrameRouter implements FrameService {
   @Override
   public Requests open(String token, Attributes connection) {
     ConnectionCaller caller = new ConnectionCaller(guard, token, connection);
+    Map<Supplier<ConnectionHandler>, ConnectionHandler> own = new HashMap<>();
     return new Requests() {
       @Override
       public void authenticate() {
-        caller.requireUser();
+        try {
+          caller.requireUser();
+        } catch (StoreException e) {
+          // The store is closed, or its failure stops the node.
+          throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
+        }
       }
 
       @Override
-      public ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers) {
-        return route(type, new FrameCall(caller, connection, payload, buffers));
+      public ByteBuffer handle(int type, ByteBuffer payload, Buffers buffers) {
+        Supplier<ConnectionHandler> factory = factories.get(type);
+        FrameHandler handler =
+            factory == null
+                ? handlers[type]
+                : call -> own.computeIfAbsent(factory, Supplier::get).handle(type, call);
+        return route(type, handler, new FrameCall(caller, connection, payload, buffers));
+      }
+
+      @Override
+      public void close() {
+        own.values().forEach(ConnectionHandler::close);
       }
     };
   }
 
-  private ByteBuffer route(int type, FrameCall call) {
-    FrameHandler handler = handlers[type];
+  private static ByteBuffer route(int type, @Nullable FrameHandler handler, FrameCall call) {
     if (handler == null) {
       throw ErrorCode.UNIMPLEMENTED.exception("unknown frame type " + type);
     }

@@ -1,7 +1,6 @@
 package dev.trivet.api.port;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import dev.trivet.api.port.frames.FrameConnections;
 import dev.trivet.api.port.grpc.Bundle;
 import dev.trivet.api.port.grpc.PortCredentials;
 import dev.trivet.api.port.grpc.ProtocolDetector;
@@ -11,6 +10,7 @@ import dev.trivet.api.port.http.HttpRoutes;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.ResponseBackpressure;
 import dev.trivet.peer.NetworkLoops;
+import dev.trivet.peer.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.KVGrpc;

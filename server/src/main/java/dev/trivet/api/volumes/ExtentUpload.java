@@ -1,6 +1,7 @@
 package dev.trivet.api.volumes;
 
-import com.google.protobuf.ByteString;
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestStream;
@@ -8,24 +9,27 @@ import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.blobs.Extent;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives one extent. Bytes are written to the disks as they arrive, and are swept if no mutation
- * ever refers to them.
+ * Receives one extent, as the messages of a gRPC call or from {@link FramedUploads}. Bytes are
+ * written to the disks as they arrive, and are swept if no mutation ever refers to them.
  *
  * <p>Confined to its call.
  */
 final class ExtentUpload
     implements RequestStream.Receiver<WriteExtentRequest, WriteExtentResponse> {
-  private static final long MAX_EXTENT_BYTES = 1L << 30;
+  static final long MAX_EXTENT_BYTES = 1L << 30;
 
   private final CommandLog log;
   private final Store store;
@@ -33,6 +37,7 @@ final class ExtentUpload
   private final SpaceMonitor space;
   private final Caller caller;
   private long sizeBytes;
+  private String volume = "";
 
   /** Null until the first message. */
   private ExtentStorage.@Nullable Upload upload;
@@ -48,34 +53,54 @@ final class ExtentUpload
 
   @Override
   public void accept(WriteExtentRequest message) {
-    ExtentStorage.Upload open = upload == null ? begin(message.getSessionId()) : upload;
-    ByteString data = message.getData();
-    if (data.size() > MAX_EXTENT_BYTES - sizeBytes) {
+    if (upload == null) {
+      begin(message.getSessionId());
+    }
+    write(message.getData().size(), open -> open.write(message.getData()));
+  }
+
+  void write(Chunk chunk) {
+    write(chunk.length(), open -> open.write(chunk));
+  }
+
+  private void write(int length, Consumer<ExtentStorage.Upload> writing) {
+    if (length > MAX_EXTENT_BYTES - sizeBytes) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an extent has at most "
               + MAX_EXTENT_BYTES
               + " bytes, got "
-              + (sizeBytes + data.size())
+              + (sizeBytes + length)
               + " so far");
     }
-    sizeBytes += data.size();
+    sizeBytes += length;
     try {
-      open.write(data);
+      writing.accept(requireNonNull(upload));
     } catch (TrivetException e) {
       throw space.explain(e);
     }
   }
 
-  private ExtentStorage.Upload begin(long sessionId) {
+  /** The bytes so far. */
+  long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /** Empty until the caller has been authorized. */
+  String volume() {
+    return volume;
+  }
+
+  /** Authorizes the caller, and waits for an upload permit. */
+  void begin(long sessionId) {
     if (!isLiveHere(sessionId)) {
       Calls.awaitBarrier(log.readBarrier());
     }
     try (ReadView view = store.view()) {
-      caller.storage(view).requireWrite(VolumeQueries.requireSession(view, sessionId));
+      SessionRecord session = VolumeQueries.requireSession(view, sessionId);
+      caller.storage(view).requireWrite(session);
+      volume = session.getVolume();
     }
-    ExtentStorage.Upload begun = extents.beginPrompt();
-    upload = begun;
-    return begun;
+    upload = extents.beginPrompt();
   }
 
   /** By this node's state. It is harmless if that lags, because the mutation itself is fenced. */

@@ -1,6 +1,7 @@
 package dev.trivet.api.volumes;
 
 import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestIds;
 import dev.trivet.api.edge.RequestStream;
@@ -324,8 +325,11 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
   @Override
   public StreamObserver<WriteExtentRequest> writeExtent(
       StreamObserver<WriteExtentResponse> observer) {
-    return RequestStream.into(
-        new ExtentUpload(log, store, extents, space, authInterceptor.caller()), observer);
+    return RequestStream.into(newUpload(authInterceptor.caller()), observer);
+  }
+
+  ExtentUpload newUpload(Caller caller) {
+    return new ExtentUpload(log, store, extents, space, caller);
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.trivet.extents.io;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
@@ -26,21 +27,37 @@ public final class Crc64Nvme {
     int at = offset;
     int end = offset + length;
     for (; end - at >= Long.BYTES; at += Long.BYTES) {
-      long x = crc ^ (long) LONGS.get(bytes, at);
-      crc =
-          TABLES[7 * 256 + (int) (x & 255)]
-              ^ TABLES[6 * 256 + (int) (x >>> 8 & 255)]
-              ^ TABLES[5 * 256 + (int) (x >>> 16 & 255)]
-              ^ TABLES[4 * 256 + (int) (x >>> 24 & 255)]
-              ^ TABLES[3 * 256 + (int) (x >>> 32 & 255)]
-              ^ TABLES[2 * 256 + (int) (x >>> 40 & 255)]
-              ^ TABLES[256 + (int) (x >>> 48 & 255)]
-              ^ TABLES[(int) (x >>> 56)];
+      crc = step(crc ^ (long) LONGS.get(bytes, at));
     }
     for (; at < end; at++) {
       crc = TABLES[(int) ((crc ^ bytes[at]) & 255)] ^ crc >>> 8;
     }
     register = crc;
+  }
+
+  /** Adds the remaining bytes of a buffer, whose position does not change. */
+  public void update(ByteBuffer buffer) {
+    ByteBuffer bytes = buffer.slice().order(ByteOrder.LITTLE_ENDIAN);
+    int end = bytes.limit() & -Long.BYTES;
+    long crc = register;
+    for (int at = 0; at < end; at += Long.BYTES) {
+      crc = step(crc ^ bytes.getLong(at));
+    }
+    register = crc;
+    byte[] rest = new byte[bytes.limit() - end];
+    bytes.get(end, rest);
+    update(rest, 0, rest.length);
+  }
+
+  private static long step(long x) {
+    return TABLES[7 * 256 + (int) (x & 255)]
+        ^ TABLES[6 * 256 + (int) (x >>> 8 & 255)]
+        ^ TABLES[5 * 256 + (int) (x >>> 16 & 255)]
+        ^ TABLES[4 * 256 + (int) (x >>> 24 & 255)]
+        ^ TABLES[3 * 256 + (int) (x >>> 32 & 255)]
+        ^ TABLES[2 * 256 + (int) (x >>> 40 & 255)]
+        ^ TABLES[256 + (int) (x >>> 48 & 255)]
+        ^ TABLES[(int) (x >>> 56)];
   }
 
   /** The checksum of all bytes so far; 0 before the first. */

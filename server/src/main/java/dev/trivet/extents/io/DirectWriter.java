@@ -1,155 +1,85 @@
 package dev.trivet.extents.io;
 
-import com.google.protobuf.ByteString;
-import dev.trivet.extents.io.DiskThreads.Pending;
+import dev.trivet.peer.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Deque;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a new file from its start, in chunks: the disk takes one while the caller fills the next.
+ * Writes aligned buffers to a file with {@code O_DIRECT}, where the file system allows it.
+ * Allocating and writing back cached pages costs more CPU time than all else that a replica does
+ * with the bytes. Nothing is durable before the caller syncs the file.
  *
- * <p>Full chunks are written with {@code O_DIRECT} where the file system allows it. Allocating and
- * writing back cached pages costs more CPU time than all else that a replica does with the bytes.
- * The rest, and thus all of a small file, goes through the page cache. Nothing is durable before
- * the caller syncs the file.
- *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 public final class DirectWriter implements AutoCloseable {
-  static final int CHUNK_BYTES = 1 << 20;
-
   private static final Logger LOG = LoggerFactory.getLogger(DirectWriter.class);
-  private static final int ALIGNMENT = 4096;
 
-  private final Pool pool;
   private final Path path;
   private final FileChannel cached;
-  private ByteBuffer filling;
 
-  /** The file offset of {@code filling}; a multiple of the chunk size. */
-  private long offset;
-
-  private Pending writing = Pending.NONE;
-
-  /** Set by the first write, if it could bypass the page cache. */
+  /** Opened by the first write. */
   private @Nullable FileChannel direct;
 
-  private boolean isClosed;
+  private boolean isUnsupported;
 
-  /** The memory and threads of a limited number of writers: two chunks each. Thread-safe. */
-  public static final class Pool {
-    private final Semaphore writers;
-    private final DiskThreads threads;
-    private final Deque<ByteBuffer> chunks = new ConcurrentLinkedDeque<>();
-
-    public Pool(int maxWriters) {
-      this.writers = new Semaphore(maxWriters);
-      this.threads = new DiskThreads(maxWriters);
-    }
-
-    /**
-     * Returns null if all writers are in use.
-     *
-     * @param channel the empty file at {@code path}; the caller syncs and closes it
-     */
-    public @Nullable DirectWriter tryOpen(Path path, FileChannel channel) {
-      return writers.tryAcquire() ? new DirectWriter(this, path, channel) : null;
-    }
-
-    private ByteBuffer takeChunk() {
-      ByteBuffer free = chunks.pollFirst();
-      return free != null
-          ? free.clear()
-          : ByteBuffer.allocateDirect(CHUNK_BYTES + ALIGNMENT - 1).alignedSlice(ALIGNMENT);
-    }
-  }
-
-  private DirectWriter(Pool pool, Path path, FileChannel cached) {
-    this.pool = pool;
+  /**
+   * Opens nothing yet.
+   *
+   * @param cached the file at {@code path}; the caller syncs and closes it
+   */
+  public DirectWriter(Path path, FileChannel cached) {
     this.path = path;
     this.cached = cached;
-    this.filling = pool.takeChunk();
   }
 
-  /**
-   * Blocks while the disk is a chunk behind.
-   *
-   * @throws IOException if an earlier chunk could not be written
-   */
-  public void append(ByteString bytes) throws IOException {
-    requireOpen();
-    for (int at = 0; at < bytes.size(); ) {
-      int step = Math.min(bytes.size() - at, filling.remaining());
-      bytes.substring(at, at + step).copyTo(filling);
-      at += step;
-      if (!filling.hasRemaining()) {
-        startWrite();
-      }
+  /** Whether {@link #write} can take these bytes at a file offset. */
+  public static boolean isAligned(ByteBuffer bytes, long offset) {
+    return bytes.isDirect()
+        && bytes.alignmentOffset(bytes.position(), BufferQuota.ALIGNMENT) == 0
+        && bytes.remaining() % BufferQuota.ALIGNMENT == 0
+        && offset % BufferQuota.ALIGNMENT == 0;
+  }
+
+  /** Writes {@link #isAligned aligned} bytes. Their position does not change. */
+  public void write(ByteBuffer bytes, long offset) throws IOException {
+    if (direct != null) {
+      writeFully(direct, bytes, offset);
+    } else if (isUnsupported || !tryDirect(bytes, offset)) {
+      writeCached(bytes, offset);
     }
   }
 
-  /**
-   * Writes the rest, leaves the caller's channel at the end of the file, and closes this writer.
-   */
-  public void finish() throws IOException {
-    requireOpen();
-    writing.await();
-    write(cached, filling.flip(), offset);
-    cached.position(offset + filling.limit());
-    close();
+  /** Writes any bytes through the page cache. Their position does not change. */
+  public void writeCached(ByteBuffer bytes, long offset) throws IOException {
+    writeFully(cached, bytes, offset);
   }
 
-  /** Waits for a running write, and discards what has not been written. */
   @Override
   public void close() throws IOException {
-    if (isClosed) {
-      return;
-    }
-    isClosed = true;
-    writing.awaitEnd();
-    pool.chunks.addFirst(filling);
-    pool.writers.release();
-    closeDirect();
-  }
-
-  private void startWrite() throws IOException {
-    writing.await();
-    ByteBuffer chunk = filling.flip();
-    long chunkOffset = offset;
-    filling = pool.takeChunk();
-    offset += CHUNK_BYTES;
-    writing = pool.threads.start(() -> writeChunk(chunk, chunkOffset));
-  }
-
-  private void writeChunk(ByteBuffer chunk, long chunkOffset) throws IOException {
-    try {
-      if (chunkOffset > 0 || !tryDirect(chunk)) {
-        write(direct != null ? direct : cached, chunk.rewind(), chunkOffset);
-      }
-    } finally {
-      pool.chunks.addFirst(chunk);
+    FileChannel open = direct;
+    direct = null;
+    if (open != null) {
+      open.close();
     }
   }
 
   /** A file system may reject the option, or only the alignment of a write. */
-  private boolean tryDirect(ByteBuffer firstChunk) throws IOException {
+  private boolean tryDirect(ByteBuffer bytes, long offset) throws IOException {
     try {
       direct = FileChannel.open(path, StandardOpenOption.WRITE, directOption());
-      write(direct, firstChunk, 0);
+      writeFully(direct, bytes, offset);
       return true;
     } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
       LOG.debug("writing {} through the page cache", path, e);
-      closeDirect();
+      isUnsupported = true;
+      close();
       return false;
     }
   }
@@ -160,23 +90,11 @@ public final class DirectWriter implements AutoCloseable {
         Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
   }
 
-  private void closeDirect() throws IOException {
-    if (direct != null) {
-      direct.close();
-      direct = null;
-    }
-  }
-
-  /** After the close, the chunk may belong to another file. */
-  private void requireOpen() {
-    if (isClosed) {
-      throw new IllegalStateException("the writer of " + path + " is closed");
-    }
-  }
-
-  private static void write(FileChannel channel, ByteBuffer bytes, long offset) throws IOException {
-    while (bytes.hasRemaining()) {
-      channel.write(bytes, offset + bytes.position());
+  private static void writeFully(FileChannel channel, ByteBuffer bytes, long offset)
+      throws IOException {
+    ByteBuffer rest = bytes.slice();
+    while (rest.hasRemaining()) {
+      channel.write(rest, offset + rest.position());
     }
   }
 }

@@ -34,7 +34,7 @@ public final class TlsContexts {
         certificates, () -> build(server(certificates).applicationProtocolConfig(HTTP_1)));
   }
 
-  /** For the ports between nodes: gRPC only, and callers must present a certificate. */
+  /** For the ports between nodes: callers must present a certificate. */
   public static SslContext ofPeerPort(Certificates certificates) {
     return new LiveContext(certificates, () -> build(server(certificates)));
   }

@@ -1,81 +1,67 @@
 package dev.trivet.extents.io;
 
-import static dev.trivet.extents.io.DirectWriter.CHUNK_BYTES;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import com.google.protobuf.ByteString;
+import dev.trivet.peer.frames.BufferQuota;
+import dev.trivet.peer.frames.FrameBuffer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class DirectWriterTest {
   @TempDir private Path directory;
-  private final DirectWriter.Pool pool = new DirectWriter.Pool(1);
+  private final ByteBuffer aligned = ByteBuffer.allocateDirect(3 * 4096 - 1).alignedSlice(4096);
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES + 40})
-  void aFileHasTheAppendedBytes(int size) throws IOException {
-    assertWrites(size, file());
+  @Test
+  void aFileHasItsDirectAndItsCachedWrites() throws IOException {
+    assertWrites(file());
   }
 
   @Test
   void aFileThatCannotBeOpenedDirectlyIsWrittenThroughThePageCache() throws IOException {
-    assertWrites(2 * CHUNK_BYTES + 5, absent());
+    assertWrites(absent());
   }
 
   @Test
-  void aFailedBackgroundWriteFailsTheFile() throws IOException {
-    FileChannel broken = FileChannel.open(Path.of("/dev/full"), WRITE);
-    try (broken;
-        DirectWriter writer = requireNonNull(pool.tryOpen(absent(), broken))) {
-      writer.append(ByteString.copyFrom(new byte[CHUNK_BYTES]));
-
-      assertThatIOException().isThrownBy(writer::finish);
+  void aFailedWriteIsReported() throws IOException {
+    try (FileChannel broken = FileChannel.open(Path.of("/dev/full"), WRITE);
+        DirectWriter writer = new DirectWriter(absent(), broken)) {
+      assertThatIOException().isThrownBy(() -> writer.write(aligned, 0));
     }
   }
 
   @Test
-  void aClosedWriterMakesRoomForExactlyOneOther() throws IOException {
-    try (FileChannel channel = FileChannel.open(file(), CREATE_NEW, WRITE)) {
-      DirectWriter first = requireNonNull(pool.tryOpen(file(), channel));
-      assertThat(pool.tryOpen(file(), channel)).isNull();
+  void addressLengthAndOffsetMustAllBeAligned() {
+    FrameBuffer pooled = requireNonNull(BufferQuota.large(1).take(Duration.ZERO));
 
-      first.finish();
-      first.close();
-
-      assertThat(pool.tryOpen(file(), channel)).isNotNull();
-      assertThat(pool.tryOpen(file(), channel)).isNull();
-      assertThatIllegalStateException().isThrownBy(() -> first.append(ByteString.EMPTY));
-    }
+    assertThat(DirectWriter.isAligned(pooled.slice(1 << 20), 4096)).isTrue();
+    assertThat(DirectWriter.isAligned(aligned, 40)).isFalse();
+    assertThat(DirectWriter.isAligned(aligned.slice(8, 4096), 0)).isFalse();
+    assertThat(DirectWriter.isAligned(aligned.slice(0, 4097), 0)).isFalse();
+    assertThat(DirectWriter.isAligned(ByteBuffer.allocate(4096), 0)).isFalse();
+    pooled.release();
   }
 
-  private void assertWrites(int size, Path directPath) throws IOException {
-    Random random = new Random(size);
-    byte[] bytes = new byte[size];
-    random.nextBytes(bytes);
+  private void assertWrites(Path directPath) throws IOException {
+    byte[] bytes = new byte[5 * 4096 + 7];
+    new Random(1).nextBytes(bytes);
     try (FileChannel channel = FileChannel.open(file(), CREATE_NEW, WRITE);
-        DirectWriter writer = requireNonNull(pool.tryOpen(directPath, channel))) {
-      for (int at = 0; at < size; ) {
-        int step = Math.min(size - at, random.nextInt(300_000));
-        writer.append(ByteString.copyFrom(bytes, at, step));
-        at += step;
-      }
-      writer.finish();
-      assertThat(channel.position()).isEqualTo(size);
+        DirectWriter writer = new DirectWriter(directPath, channel)) {
+      writer.write(aligned.put(0, bytes, 4096, 8192), 4096);
+      writer.write(aligned.put(0, bytes, 3 * 4096, 8192), 3 * 4096);
+      writer.writeCached(ByteBuffer.wrap(bytes, 0, 4096), 0);
+      writer.writeCached(ByteBuffer.wrap(bytes, 5 * 4096, 7), 5 * 4096);
     }
-    assertThat(Arrays.mismatch(Files.readAllBytes(file()), bytes)).isEqualTo(-1);
+    assertThat(file()).hasBinaryContent(bytes);
   }
 
   private Path file() {

@@ -229,12 +229,17 @@ public final class DataPath {
    */
   public WriteExtentResponse upload(List<ByteBuffer> content)
       throws StatusException, InterruptedException {
+    WriteExtentResponse response =
+        ExtentUpload.sendFrames(channel, within(UPLOAD_TIMEOUT), sessionId, content);
+    if (response != null) {
+      return response;
+    }
     // Flow control keeps the rest of a large upload out of the buffers.
     int bytes =
         (int) Math.min(content.stream().mapToLong(ByteBuffer::remaining).sum(), MAX_RANGE_BYTES);
     UPLOAD_BYTES.acquire(bytes);
     try {
-      return ExtentUpload.send(channel, near(UPLOAD_TIMEOUT), sessionId, content);
+      return ExtentUpload.sendMessages(channel, near(UPLOAD_TIMEOUT), sessionId, content);
     } finally {
       UPLOAD_BYTES.release(bytes);
     }

@@ -1,5 +1,7 @@
 package dev.trivet.api.port.grpc;
 
+import dev.trivet.peer.PeerTrust;
+import dev.trivet.peer.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.ServerCredentials;
@@ -25,5 +27,17 @@ public final class PortCredentials {
         certificates == null
             ? detector
             : new Encryption(TlsContexts.ofClientPort(certificates), detector, handshakes));
+  }
+
+  /** The same for the peer port, which serves gRPC and frames. */
+  public static ServerCredentials ofPeerPort(FrameConnections frames, PeerTrust trust) {
+    GrpcCheck.requireTestedVersion();
+    PeerProtocolDetector detector = new PeerProtocolDetector(frames);
+    Certificates certificates = trust.certificates();
+    return InternalNettyServerCredentials.create(
+        certificates == null
+            ? detector
+            : new Encryption(
+                TlsContexts.ofPeerPort(certificates), detector, Thread::startVirtualThread));
   }
 }

@@ -1,10 +1,10 @@
 package dev.trivet.api.port.grpc;
 
-import dev.trivet.api.port.frames.FrameConnections;
 import dev.trivet.api.port.http.HttpConnections;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.OutboundLimits;
 import dev.trivet.frames.Frames;
+import dev.trivet.peer.frames.FrameConnections;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
@@ -34,7 +34,7 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
       Unpooled.unreleasableBuffer(
           Unpooled.copiedBuffer("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", StandardCharsets.US_ASCII)
               .asReadOnly());
-  private static final ByteBuf FRAMES_PREFACE =
+  static final ByteBuf FRAMES_PREFACE =
       Unpooled.unreleasableBuffer(
           Unpooled.copiedBuffer(Frames.PREFACE, StandardCharsets.US_ASCII).asReadOnly());
   private static final long DEADLINE_SECONDS = 10;
@@ -159,10 +159,10 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
       // Hands what was read on to the next handler.
       context.pipeline().remove(this);
     }
+  }
 
-    private static boolean matchesSoFar(ByteBuf in, ByteBuf preface) {
-      int length = Math.min(in.readableBytes(), preface.readableBytes());
-      return ByteBufUtil.equals(in, in.readerIndex(), preface, preface.readerIndex(), length);
-    }
+  static boolean matchesSoFar(ByteBuf in, ByteBuf preface) {
+    int length = Math.min(in.readableBytes(), preface.readableBytes());
+    return ByteBufUtil.equals(in, in.readerIndex(), preface, preface.readerIndex(), length);
   }
 }

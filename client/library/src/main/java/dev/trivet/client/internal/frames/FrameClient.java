@@ -44,6 +44,7 @@ public final class FrameClient implements AutoCloseable {
   private final Map<String, Semaphore> backlogs = new ConcurrentHashMap<>();
   private final Set<FrameConnection> open = ConcurrentHashMap.newKeySet();
   private final NearestCalls nearest;
+  private final NearestUploads uploads;
   private volatile boolean isClosed;
 
   public FrameClient(NearestNode routing, @Nullable SslContext tls, Tokens tokens) {
@@ -51,6 +52,7 @@ public final class FrameClient implements AutoCloseable {
     this.tls = tls;
     this.tokens = tokens;
     this.nearest = new NearestCalls(this, routing);
+    this.uploads = new NearestUploads(this, nearest);
   }
 
   /** The client's logins, which its gRPC calls use too. */
@@ -66,6 +68,10 @@ public final class FrameClient implements AutoCloseable {
   /** For requests that any node can serve. */
   public NearestCalls nearest() {
     return nearest;
+  }
+
+  public NearestUploads uploads() {
+    return uploads;
   }
 
   /** The instance behind {@code TrivetClient.channel()}; null for any other channel. */
@@ -94,6 +100,11 @@ public final class FrameClient implements AutoCloseable {
    *     error
    */
   public FrameConnection connect(String endpoint, Duration timeout) {
+    return connect(endpoint, timeout, FrameConnection.OUTPUT_BYTES);
+  }
+
+  /** The same, with the number of bytes from the heap that one system call sends. */
+  FrameConnection connect(String endpoint, Duration timeout, int outputBytes) {
     long now = System.nanoTime();
     unsupportedUntilNanos.values().removeIf(until -> until - now < 0);
     if (unsupportedUntilNanos.containsKey(endpoint)) {
@@ -101,22 +112,22 @@ public final class FrameClient implements AutoCloseable {
     }
     long deadline = now + timeout.toNanos();
     try {
-      return attempt(endpoint, deadline);
+      return attempt(endpoint, deadline, outputBytes);
     } catch (TrivetException e) {
       if (!tokens.areRefusedBy(e.code())) {
         throw e;
       }
-      return attempt(endpoint, deadline);
+      return attempt(endpoint, deadline, outputBytes);
     }
   }
 
-  private FrameConnection attempt(String endpoint, long deadline) {
+  private FrameConnection attempt(String endpoint, long deadline, int outputBytes) {
     if (!CONNECTIONS.tryAcquire()) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception("this process has too many framed connections");
     }
     FrameConnection connection;
     try {
-      connection = dial(endpoint, deadline);
+      connection = dial(endpoint, deadline, outputBytes);
     } catch (RuntimeException e) {
       CONNECTIONS.release();
       throw e;
@@ -138,7 +149,7 @@ public final class FrameClient implements AutoCloseable {
     }
   }
 
-  private FrameConnection dial(String endpoint, long deadline) {
+  private FrameConnection dial(String endpoint, long deadline, int outputBytes) {
     Endpoint parsed = Endpoint.parse(endpoint);
     SendBacklog backlog =
         new SendBacklog(backlogs.computeIfAbsent(endpoint, ignored -> SendBacklog.newNodeLimit()));
@@ -150,7 +161,7 @@ public final class FrameClient implements AutoCloseable {
           long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
           socket.socket().connect(address, Math.clamp(millis, 1, Integer.MAX_VALUE));
           socket.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
-          return new FrameConnection(this, endpoint, socket, engine(parsed), backlog);
+          return new FrameConnection(this, endpoint, socket, engine(parsed), backlog, outputBytes);
         } catch (IOException | RuntimeException e) {
           socket.close();
           throw e;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameConnection implements AutoCloseable {
   private static final int INPUT_BYTES = 20 << 10;
-  private static final int OUTPUT_BYTES = 36 << 10;
+  static final int OUTPUT_BYTES = 36 << 10;
 
   private final FrameClient client;
   private final String endpoint;
@@ -52,6 +52,9 @@ public final class FrameConnection implements AutoCloseable {
   private boolean isFlushed = true;
   private boolean hasInput;
 
+  /** Whether the writer refers to buffers of {@link #sendUncopied}, which are no backlog. */
+  private boolean isBorrowing;
+
   private record Plain(SocketChannel socket) implements Transport {
     @Override
     public int read(ByteBuffer target) throws IOException {
@@ -69,7 +72,8 @@ public final class FrameConnection implements AutoCloseable {
       String endpoint,
       SocketChannel socket,
       @Nullable SSLEngine tls,
-      SendBacklog backlog) {
+      SendBacklog backlog,
+      int outputBytes) {
     this.client = client;
     this.endpoint = endpoint;
     this.socket = socket;
@@ -77,7 +81,7 @@ public final class FrameConnection implements AutoCloseable {
     Transport plain = new Plain(socket);
     this.transport = tls == null ? plain : new TlsTransport(plain, tls, ByteBuffer::allocateDirect);
     this.reader = new FrameReader(transport, ByteBuffer.allocateDirect(INPUT_BYTES));
-    this.writer = new FrameWriter(transport, ByteBuffer.allocateDirect(OUTPUT_BYTES));
+    this.writer = new FrameWriter(transport, ByteBuffer.allocateDirect(outputBytes));
     this.waiter = new FrameWaiter();
   }
 
@@ -145,6 +149,41 @@ public final class FrameConnection implements AutoCloseable {
     pending++;
     flush();
     writer.copyUnsent();
+  }
+
+  /**
+   * Like {@link #send}, but the parts must not change, and nothing else may be sent, until {@link
+   * #isFlushed}.
+   */
+  void sendUncopied(int type, ByteBuffer... parts) {
+    requireOpen();
+    writer.add(type, parts);
+    pending++;
+    isBorrowing = true;
+    flush();
+  }
+
+  /**
+   * Checks that the node accepts a new connection, because one that hangs or loses power closes
+   * none.
+   */
+  void requireNodeIsUp(Duration timeout) {
+    try {
+      client.connect(endpoint, timeout).close();
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.UNREACHABLE || e.code() == ErrorCode.DEADLINE_EXCEEDED) {
+        throw broken(e);
+      }
+    }
+  }
+
+  boolean isFlushed() {
+    return isFlushed;
+  }
+
+  /** Waits until {@link #poll} may make progress, or for the timeout. */
+  void awaitProgress(long timeoutNanos) {
+    waiter.await(alone, timeoutNanos);
   }
 
   /**
@@ -259,7 +298,8 @@ public final class FrameConnection implements AutoCloseable {
     } catch (IOException e) {
       throw broken(e);
     }
-    if (!backlog.resize(isFlushed ? 0 : writer.queuedBytes())) {
+    isBorrowing &= !isFlushed;
+    if (!backlog.resize(isFlushed || isBorrowing ? 0 : writer.queuedBytes())) {
       close();
       throw ErrorCode.TOO_MANY_REQUESTS.exception("too many bytes are queued for " + endpoint);
     }

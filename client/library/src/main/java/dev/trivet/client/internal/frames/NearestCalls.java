@@ -25,15 +25,15 @@ public final class NearestCalls {
 
   private static final int MAX_CONNECTIONS = 32;
   private static final int MAX_IDLE = 2 * MAX_CONNECTIONS;
-  private static final int MAX_NODES_PER_CALL = 2;
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration AVOID_UNREACHABLE = Duration.ofSeconds(3);
+  static final int MAX_NODES_PER_CALL = 2;
+  static final Duration TIMEOUT = Duration.ofSeconds(2);
+  static final Duration AVOID_UNREACHABLE = Duration.ofSeconds(3);
 
   /** Longer, because a node with a hanging disk still accepts connections. */
-  private static final Duration AVOID_FAILING = Duration.ofSeconds(30);
+  static final Duration AVOID_FAILING = Duration.ofSeconds(30);
 
   /** Rejections that another node may not make. */
-  private static final Set<ErrorCode> NODE_FAULTS =
+  static final Set<ErrorCode> NODE_FAULTS =
       EnumSet.of(
           ErrorCode.DEADLINE_EXCEEDED,
           ErrorCode.NO_LEADER,
@@ -162,7 +162,7 @@ public final class NearestCalls {
     }
   }
 
-  private @Nullable String choose() {
+  @Nullable String choose() {
     String preferred = routing.preferred();
     if (!preferred.isEmpty() && isUsable(preferred)) {
       return preferred;
@@ -188,7 +188,7 @@ public final class NearestCalls {
     }
   }
 
-  private void avoid(String endpoint, Duration time) {
+  void avoid(String endpoint, Duration time) {
     avoided.put(endpoint, System.nanoTime() + time.toNanos());
   }
 }

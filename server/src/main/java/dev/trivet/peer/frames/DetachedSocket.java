@@ -1,4 +1,4 @@
-package dev.trivet.api.port.frames;
+package dev.trivet.peer.frames;
 
 import static org.slf4j.MarkerFactory.getMarker;
 

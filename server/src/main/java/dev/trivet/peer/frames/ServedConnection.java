@@ -1,4 +1,4 @@
-package dev.trivet.api.port.frames;
+package dev.trivet.peer.frames;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.slf4j.MarkerFactory.getMarker;
@@ -13,6 +13,7 @@ import dev.trivet.frames.Transport;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,32 +24,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The request loop of an authenticated connection. Confined to the connection's thread. */
-final class ServedConnection {
+final class ServedConnection implements FrameService.Buffers {
   private static final Logger LOG = LoggerFactory.getLogger(ServedConnection.class);
 
   /** Frames up to this size need no shared buffer. */
   private static final int BUFFER_BYTES = 20 << 10;
-
-  /** Frees the thread of a client that has gone. */
-  private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** The time to transfer one frame, during which a client may hold a shared buffer. */
   private static final long FRAME_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final DetachedSocket socket;
   private final Transport transport;
-  private final FrameLimits limits;
+  private final IntFunction<FrameBuffer> pool;
   private final FrameReader reader;
   private final FrameWriter writer;
   private final ByteBuffer small;
-  private final List<ByteBuffer> borrowed = new ArrayList<>();
+  private final List<FrameBuffer> borrowed = new ArrayList<>();
   private boolean isSmallLent;
+  private @Nullable FrameBuffer requestBuffer;
+  private long receiveDeadlineNanos;
 
   ServedConnection(
-      DetachedSocket socket, @Nullable SSLEngine tls, FrameLimits limits, Arena memory) {
+      DetachedSocket socket, @Nullable SSLEngine tls, IntFunction<FrameBuffer> pool, Arena memory) {
     IntFunction<ByteBuffer> buffers = bytes -> memory.allocate(bytes).asByteBuffer();
     this.socket = socket;
-    this.limits = limits;
+    this.pool = pool;
     this.transport = tls == null ? socket : new TlsTransport(socket, tls, buffers);
     this.reader = new FrameReader(transport, buffers.apply(BUFFER_BYTES));
     this.writer = new FrameWriter(transport, buffers.apply(BUFFER_BYTES));
@@ -68,14 +68,16 @@ final class ServedConnection {
       flush();
     } finally {
       releaseBuffers();
+      requests.close();
     }
   }
 
   private void serveOne(FrameService.Requests requests) throws IOException {
-    ByteBuffer payload = receive();
+    ByteBuffer payload = receive(requests.idleTimeout());
+    requestBuffer = borrowed.isEmpty() ? null : borrowed.getFirst();
     requests.authenticate();
     try {
-      writer.add(Frames.OK, requests.handle(reader.type(), payload, this::lend));
+      writer.add(Frames.OK, requests.handle(reader.type(), payload, this));
     } catch (TrivetException e) {
       writer.add(Frames.ERROR, Frames.encodeError(e));
     } catch (RuntimeException e) {
@@ -90,14 +92,16 @@ final class ServedConnection {
     releaseBuffers();
   }
 
-  private ByteBuffer receive() throws IOException {
+  private ByteBuffer receive(Duration idleTimeout) throws IOException {
     if (!reader.hasInput() && !transport.hasInput()) {
-      socket.await(DetachedSocket.READABLE, System.nanoTime() + IDLE_NANOS);
+      socket.await(DetachedSocket.READABLE, System.nanoTime() + idleTimeout.toNanos());
     }
-    long deadline = System.nanoTime() + FRAME_NANOS;
+    receiveDeadlineNanos = System.nanoTime() + FRAME_NANOS;
     ByteBuffer payload;
-    while ((payload = reader.next(this::lend)) == null) {
-      socket.await(transport.flush() ? DetachedSocket.READABLE : DetachedSocket.WRITABLE, deadline);
+    while ((payload = reader.next(this)) == null) {
+      socket.await(
+          transport.flush() ? DetachedSocket.READABLE : DetachedSocket.WRITABLE,
+          receiveDeadlineNanos);
     }
     return payload;
   }
@@ -109,20 +113,28 @@ final class ServedConnection {
     }
   }
 
-  private ByteBuffer lend(int bytes) {
+  @Override
+  public @Nullable FrameBuffer ofRequest() {
+    return requestBuffer;
+  }
+
+  @Override
+  public ByteBuffer apply(int bytes) {
     if (bytes <= BUFFER_BYTES && !isSmallLent) {
       isSmallLent = true;
       return small.slice(0, bytes);
     }
-    ByteBuffer buffer = limits.take(bytes);
+    FrameBuffer buffer = pool.apply(bytes);
+    // The wait for a buffer is not the sender's fault.
+    receiveDeadlineNanos = System.nanoTime() + FRAME_NANOS;
     borrowed.add(buffer);
-    return buffer.slice();
+    return buffer.slice(bytes);
   }
 
   private void releaseBuffers() {
     isSmallLent = false;
     while (!borrowed.isEmpty()) {
-      limits.release(borrowed.removeLast());
+      borrowed.removeLast().release();
     }
   }
 }

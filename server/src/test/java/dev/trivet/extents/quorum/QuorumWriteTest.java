@@ -1,4 +1,4 @@
-package dev.trivet.extents;
+package dev.trivet.extents.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,9 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -73,11 +74,11 @@ final class QuorumWriteTest {
   void theSlowestDiskIsKeptWhileTheOthersHaveWork() throws Exception {
     List<Gated> disks = Stream.of(0, 4, 4).map(frames -> new Gated(new Semaphore(frames))).toList();
     QuorumWrite quorumWrite = start(disks.toArray(Destination[]::new));
-    int frames = 2 * QuorumWrite.MAX_WAITING;
+    int frames = 2 * QuorumWrite.MAX_WAITING_BYTES / Chunk.HEAP_BYTES;
     FutureTask<Integer> dropped =
         new FutureTask<>(
             () -> {
-              Collections.nCopies(frames, ExtentFrame.getDefaultInstance())
+              Collections.nCopies(frames, Chunk.of(0, ByteBuffer.allocate(1), null))
                   .forEach(quorumWrite::offer);
               return quorumWrite.finish(ExtentEnd.getDefaultInstance());
             });
@@ -136,7 +137,7 @@ final class QuorumWriteTest {
     public void begin(ExtentHeader header) {}
 
     @Override
-    public void write(ExtentFrame frame) {
+    public void write(Chunk chunk) {
       frames.acquireUninterruptibly();
     }
 
@@ -169,7 +170,7 @@ final class QuorumWriteTest {
     }
 
     @Override
-    public void write(ExtentFrame frame) {}
+    public void write(Chunk chunk) {}
 
     @Override
     public void finish(ExtentEnd end) {}

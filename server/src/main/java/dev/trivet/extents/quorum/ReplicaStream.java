@@ -1,9 +1,10 @@
-package dev.trivet.extents;
+package dev.trivet.extents.quorum;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -24,7 +25,10 @@ final class ReplicaStream {
   }
 
   final Destination destination;
-  final Queue<ExtentFrame> waiting = new ArrayDeque<>();
+
+  /** Holds a reference to each chunk. */
+  final Queue<Chunk> waiting = new ArrayDeque<>();
+
   State state = State.OPEN;
 
   /** Why it was dropped. */
@@ -47,6 +51,15 @@ final class ReplicaStream {
     this.movedNanos = nowNanos;
   }
 
+  /**
+   * The memory of the queue. A chunk counts as full, which also limits the number of short ones.
+   */
+  int waitingBytes() {
+    return waiting.stream()
+        .mapToInt(chunk -> chunk.buffer() == null ? Chunk.HEAP_BYTES : ExtentFrames.MAX_DATA_BYTES)
+        .sum();
+  }
+
   void start(ExtentHeader header) {
     Thread.ofVirtual().name("extent-to-" + destination.name()).start(() -> run(header));
   }
@@ -54,10 +67,16 @@ final class ReplicaStream {
   private void run(ExtentHeader header) {
     try {
       destination.begin(header);
-      ExtentFrame frame = quorumWrite.take(this);
-      while (frame != null) {
-        destination.write(frame);
-        frame = quorumWrite.take(this);
+      for (Chunk chunk = quorumWrite.take(this); chunk != null; chunk = quorumWrite.take(this)) {
+        try {
+          destination.write(chunk);
+        } finally {
+          chunk.release();
+        }
+        if (chunk.length() >= Chunk.HEAP_BYTES && quorumWrite.isCaughtUp(this)) {
+          // Otherwise a disk would count as idle while its work waits in socket buffers.
+          destination.flush();
+        }
       }
       ExtentEnd end = quorumWrite.end(this);
       if (end != null) {

@@ -1,14 +1,14 @@
-package dev.trivet.extents;
+package dev.trivet.extents.quorum;
 
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
 
 /**
  * A disk that receives an upload, on this node or another. Failures are {@link
  * dev.trivet.errors.TrivetException}s. Confined to one thread, except for {@link #cancel}.
  */
-interface Destination {
+public interface Destination {
   /** The node's name, for messages. */
   String name();
 
@@ -17,8 +17,13 @@ interface Destination {
 
   void begin(ExtentHeader header);
 
-  /** Writes a frame. Blocks while the disk is behind, and fails if it hangs. */
-  void write(ExtentFrame frame);
+  /**
+   * Writes a chunk without retaining it. Blocks while the disk is behind, and fails if it hangs.
+   */
+  void write(Chunk chunk);
+
+  /** Waits until the disk has taken the chunks that are in flight. */
+  default void flush() {}
 
   /** Returns when the extent is fsynced there. */
   void finish(ExtentEnd end);

@@ -1,6 +1,5 @@
-package dev.trivet.extents;
+package dev.trivet.extents.io;
 
-import dev.trivet.extents.io.Crc64Nvme;
 import java.util.zip.Checksum;
 
 /** CRC-64/NVME behind the JDK's interface, for S3's checksums. Used by one thread. */

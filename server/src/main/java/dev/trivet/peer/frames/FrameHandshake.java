@@ -1,4 +1,4 @@
-package dev.trivet.api.port.frames;
+package dev.trivet.peer.frames;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;

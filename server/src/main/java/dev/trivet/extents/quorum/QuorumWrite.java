@@ -1,9 +1,9 @@
-package dev.trivet.extents;
+package dev.trivet.extents.quorum;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.proto.peer.ExtentEnd;
-import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.layout.Partition;
 import java.util.List;
@@ -11,6 +11,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -27,10 +28,11 @@ import org.jspecify.annotations.Nullable;
  * and then drops it, so a slow node slows an upload by at most half. Dropping it at once would cost
  * more, because it must fetch the entire extent later.
  *
- * <p>Invariant: at most {@link #MAX_WAITING} frames wait in a stream, and the streams share them.
+ * <p>Invariant: a stream takes no further chunk while {@link #MAX_WAITING_BYTES} wait in it, and
+ * the streams share their chunks.
  */
-final class QuorumWrite {
-  static final int MAX_WAITING = 16;
+public final class QuorumWrite {
+  static final int MAX_WAITING_BYTES = 4 << 20;
 
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int PATIENCE_DIVISOR = 3;
@@ -45,7 +47,7 @@ final class QuorumWrite {
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** The caller waits for this: a stream has ended, or its queue is half empty or empty. */
+  /** The caller waits for this: a stream has ended, or has written a chunk. */
   private final Condition progress = lock.newCondition();
 
   /** Idle streams wait for this: a frame, the end, or a drop. */
@@ -71,7 +73,7 @@ final class QuorumWrite {
    * @param onForgotten called once, by the last stream's thread, if all have ended before {@link
    *     #finish} was called
    */
-  static QuorumWrite start(
+  public static QuorumWrite start(
       List<? extends Destination> destinations,
       @Nullable Partition partition,
       ExtentHeader header,
@@ -99,14 +101,41 @@ final class QuorumWrite {
     this.majority = voters(_ -> true) / 2 + 1;
   }
 
-  /** Queues a frame for all streams. Blocks while too many are behind. */
-  void offer(ExtentFrame frame) {
+  /**
+   * Waits for a free buffer, but only while a majority has chunks to write in the meantime.
+   *
+   * @param attempt tries to get the buffer, without blocking
+   * @return whether an attempt succeeded
+   */
+  public boolean awaitBuffer(BooleanSupplier attempt) {
+    lock.lock();
+    try {
+      while (!attempt.getAsBoolean()) {
+        requireMajority();
+        if (isQuorum(QuorumWrite::hasEmptyQueue)) {
+          return false;
+        }
+        await(progress, LOOK_NANOS);
+        dropStalled();
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Queues a chunk for all streams, which retain it. It must be pooled or on the heap. Blocks while
+   * too many are behind.
+   */
+  public void offer(Chunk chunk) {
     lock.lock();
     try {
       awaitRoom();
       for (ReplicaStream replicaStream : all) {
         if (replicaStream.state == ReplicaStream.State.OPEN) {
-          replicaStream.waiting.add(frame);
+          chunk.retain();
+          replicaStream.waiting.add(chunk);
         }
       }
       work.signalAll();
@@ -120,7 +149,7 @@ final class QuorumWrite {
    *
    * @return the number of dropped destinations
    */
-  int finish(ExtentEnd last) {
+  public int finish(ExtentEnd last) {
     lock.lock();
     try {
       end = last;
@@ -145,7 +174,7 @@ final class QuorumWrite {
   }
 
   /** Drops the streams that have not stored the extent. */
-  void abandon() {
+  public void abandon() {
     lock.lock();
     try {
       for (ReplicaStream replicaStream : all) {
@@ -159,16 +188,14 @@ final class QuorumWrite {
   }
 
   /**
-   * Waits for the stream's next frame. Returns null after the last one, or if the stream was
-   * dropped.
+   * Waits for the stream's next chunk, which the caller must release. Returns null after the last
+   * one, or if the stream was dropped.
    */
-  @Nullable ExtentFrame take(ReplicaStream replicaStream) {
+  @Nullable Chunk take(ReplicaStream replicaStream) {
     lock.lock();
     try {
       touch(replicaStream, false);
-      if (replicaStream.waiting.isEmpty() || replicaStream.waiting.size() == MAX_WAITING / 2) {
-        progress.signalAll();
-      }
+      progress.signalAll();
       while (replicaStream.state == ReplicaStream.State.OPEN
           && replicaStream.waiting.isEmpty()
           && end == null) {
@@ -178,8 +205,20 @@ final class QuorumWrite {
         }
         await(work, left);
       }
+      // The caller may have begun to wait for an empty queue since the signal above.
+      progress.signalAll();
       touch(replicaStream, true);
       return replicaStream.waiting.poll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the stream would have to wait for the caller. */
+  boolean isCaughtUp(ReplicaStream replicaStream) {
+    lock.lock();
+    try {
+      return hasEmptyQueue(replicaStream) && end == null;
     } finally {
       lock.unlock();
     }
@@ -252,17 +291,21 @@ final class QuorumWrite {
       } else {
         dropWhere(
             replicaStream -> !hasRoom(replicaStream),
-            "too slow: the others are " + MAX_WAITING + " frames on");
+            "too slow: the others are " + (MAX_WAITING_BYTES >> 20) + " MiB ahead");
       }
     }
   }
 
   private static boolean hasRoom(ReplicaStream replicaStream) {
     return replicaStream.state == ReplicaStream.State.OPEN
-        && replicaStream.waiting.size() < MAX_WAITING;
+        && replicaStream.waitingBytes() < MAX_WAITING_BYTES;
   }
 
   private static boolean isIdle(ReplicaStream replicaStream) {
+    return hasEmptyQueue(replicaStream) && !replicaStream.isWorking;
+  }
+
+  private static boolean hasEmptyQueue(ReplicaStream replicaStream) {
     return replicaStream.state == ReplicaStream.State.OPEN && replicaStream.waiting.isEmpty();
   }
 
@@ -284,6 +327,7 @@ final class QuorumWrite {
   private void drop(ReplicaStream replicaStream, TrivetException failure) {
     replicaStream.state = ReplicaStream.State.DROPPED;
     replicaStream.failure = failure;
+    replicaStream.waiting.forEach(Chunk::release);
     replicaStream.waiting.clear();
     replicaStream.destination.cancel();
     work.signalAll();

@@ -1,11 +1,10 @@
-package dev.trivet.api.port.frames;
+package dev.trivet.peer.frames;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.store.StoreException;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.channel.ChannelHandlerContext;
@@ -30,15 +29,27 @@ public final class FrameConnections {
 
   private final @Nullable FrameService service;
   private final Executor calls;
-  private final FrameLimits limits = FrameLimits.PROCESS;
+  private final FrameLimits limits;
   private final Map<DetachedSocket, Thread> open = new ConcurrentHashMap<>();
   private volatile boolean isClosed;
+
+  private record Accepted(String identity, String sender, FrameService.Requests requests) {}
 
   /**
    * @param service null if the port serves no frames yet
    * @param calls runs the checks of credentials, which may block
    */
   public FrameConnections(@Nullable FrameService service, Executor calls) {
+    this(service, calls, FrameLimits.CLIENTS);
+  }
+
+  /** For the peer port, whose service must check credentials without blocking. */
+  public static FrameConnections ofPeers(FrameService service) {
+    return new FrameConnections(service, Runnable::run, FrameLimits.ofPeers());
+  }
+
+  private FrameConnections(@Nullable FrameService service, Executor calls, FrameLimits limits) {
+    this.limits = limits;
     this.service = service;
     this.calls = calls;
   }
@@ -72,7 +83,8 @@ public final class FrameConnections {
     }
     try {
       FrameService.Requests requests = serving.open(token, attributes);
-      context.executor().execute(() -> detach(context, serving.identity(), requests));
+      Accepted accepted = new Accepted(serving.identity(), serving.sender(token), requests);
+      context.executor().execute(() -> detach(context, accepted));
     } catch (TrivetException e) {
       FrameHandshake.reject(context, e);
     } finally {
@@ -81,8 +93,7 @@ public final class FrameConnections {
   }
 
   /** The client is waiting for the response to HELLO, so Netty holds none of its bytes. */
-  private void detach(
-      ChannelHandlerContext context, String identity, FrameService.Requests requests) {
+  private void detach(ChannelHandlerContext context, Accepted accepted) {
     if (!context.channel().isActive()) {
       return;
     }
@@ -113,22 +124,19 @@ public final class FrameConnections {
               Thread.ofPlatform()
                   .name("frames")
                   .daemon()
-                  .start(() -> serve(socket, engine, identity, requests));
+                  .start(() -> serve(socket, engine, accepted));
             });
   }
 
-  private void serve(
-      DetachedSocket socket,
-      @Nullable SSLEngine tls,
-      String identity,
-      FrameService.Requests requests) {
+  private void serve(DetachedSocket socket, @Nullable SSLEngine tls, Accepted accepted) {
     open.put(socket, Thread.currentThread());
     try (socket;
         Arena memory = Arena.ofShared()) {
       if (!isClosed) {
-        new ServedConnection(socket, tls, limits, memory).serve(identity, requests);
+        new ServedConnection(socket, tls, bytes -> limits.take(accepted.sender(), bytes), memory)
+            .serve(accepted.identity(), accepted.requests());
       }
-    } catch (IOException | NotYetConnectedException | StoreException e) {
+    } catch (IOException | NotYetConnectedException e) {
       LOG.debug(getMarker("FrameConnections.ended"), "a framed connection ended", e);
     } finally {
       open.remove(socket);

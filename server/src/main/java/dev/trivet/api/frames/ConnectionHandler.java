@@ -1,0 +1,15 @@
+package dev.trivet.api.frames;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Handles frame types that keep state between the requests of one connection. Confined to its
+ * thread.
+ */
+public interface ConnectionHandler {
+  /** As {@link FrameHandler#handle}. */
+  ByteBuffer handle(int type, FrameCall call);
+
+  /** Called when the connection has ended. */
+  void close();
+}

@@ -1,0 +1,71 @@
+package dev.trivet.extents;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.peer.frames.FrameService;
+import dev.trivet.proto.peer.ExtentEnd;
+import dev.trivet.proto.peer.ExtentHeader;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Serves the {@link ExtentFrames} of one connection from another node. Confined to its thread. */
+final class FramedRequests implements FrameService.Requests {
+  private final IncomingCopy copy;
+  private final LongAdder receivedBytes;
+
+  FramedRequests(IncomingCopy copy, LongAdder receivedBytes) {
+    this.copy = copy;
+    this.receivedBytes = receivedBytes;
+  }
+
+  @Override
+  public void authenticate() {
+    // What the handshake has checked cannot change while the node runs.
+  }
+
+  @Override
+  public ByteBuffer handle(int type, ByteBuffer payload, FrameService.Buffers buffers) {
+    try {
+      switch (type) {
+        case ExtentFrames.BEGIN -> copy.begin(parse(ExtentHeader.parser(), payload));
+        case ExtentFrames.DATA -> append(payload);
+        case ExtentFrames.END -> copy.end(parse(ExtentEnd.parser(), payload));
+        default -> throw ErrorCode.UNIMPLEMENTED.exception("unknown frame type " + type);
+      }
+      return ByteBuffer.allocate(0);
+    } catch (RuntimeException e) {
+      copy.abandon();
+      throw e;
+    }
+  }
+
+  private void append(ByteBuffer payload) {
+    ExtentWriter writer = copy.requireWriter();
+    Chunk chunk = Chunk.parse(writer.size(), payload, null);
+    receivedBytes.add(chunk.length());
+    writer.append(chunk);
+  }
+
+  private static <M> M parse(Parser<M> parser, ByteBuffer payload) {
+    try {
+      return parser.parseFrom(payload);
+    } catch (InvalidProtocolBufferException e) {
+      throw ErrorCode.UNREADABLE_REQUEST.exception("a frame cannot be parsed", e);
+    }
+  }
+
+  /** The sending node decides when to give up on a slow client. */
+  @Override
+  public Duration idleTimeout() {
+    return copy.isOpen() ? QuorumExtents.MAX_UPLOAD : FrameService.Requests.super.idleTimeout();
+  }
+
+  @Override
+  public void close() {
+    copy.abandon();
+  }
+}
