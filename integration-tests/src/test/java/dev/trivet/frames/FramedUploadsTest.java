@@ -13,6 +13,7 @@ import dev.trivet.client.internal.session.ExtentUpload;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.BadUpload;
 import dev.trivet.extents.ExtentService;
+import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.RawFrames;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.local.TestClients;
@@ -47,6 +48,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -205,6 +207,18 @@ final class FramedUploadsTest extends FramePorts {
 
       assertStores(client.channel(), (2 << 20) + 1);
       assertThat(grpcUploads()).isEqualTo(calls);
+    }
+  }
+
+  @Test
+  void aSmallUploadDoesNotWaitForLargeOnes() throws IOException {
+    List<ExtentStorage.Upload> large = Stream.generate(node.extents::beginPrompt).limit(8).toList();
+    try (RawFrames connection = connectAs("root")) {
+      assertThat(begin(connection, session, 10)).isNull();
+      assertThat(connection.call(ExtentFrames.DATA, RawFrames.data(0, 10))).isNull();
+      assertThat(connection.call(ExtentFrames.END, EMPTY)).isNull();
+    } finally {
+      large.forEach(ExtentStorage.Upload::close);
     }
   }
 

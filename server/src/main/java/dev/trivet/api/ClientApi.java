@@ -13,6 +13,7 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.StorageAccessService;
 import dev.trivet.api.auth.TokenKind;
+import dev.trivet.api.backup.BackupPacing;
 import dev.trivet.api.backup.BackupsService;
 import dev.trivet.api.backup.StandbyService;
 import dev.trivet.api.blobs.BlobsService;
@@ -329,6 +330,7 @@ public final class ClientApi implements AutoCloseable {
             new LearnerRefusal(restriction(floors, copies)),
             requirement,
             authInterceptor,
+            new BackupPacing(floors.extents()::giveWay),
             new RequestIds());
     WebConsole console =
         new WebConsole(

@@ -2,14 +2,18 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.CommitPriority;
 import dev.trivet.extents.io.DiskThreads;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.extents.io.DiskThreads.Task;
 import dev.trivet.extents.io.DiskThreads.Work;
+import dev.trivet.peer.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Semaphore;
 
 /** The threads and buffers for a node's extent files, and their limits. Thread-safe. */
 final class Disk {
@@ -30,6 +34,22 @@ final class Disk {
    * At most one per operation. Direct, because the JDK would otherwise copy through its own buffer.
    */
   private final Deque<ByteBuffer> buffers = new ConcurrentLinkedDeque<>();
+
+  /** Held for a large write while commits arrive, so that their syncs wait for at most one. */
+  private final Semaphore onlyWrite = new Semaphore(1, true);
+
+  /** For the chunks that repairs and moves receive. */
+  final BufferQuota copyBuffers = BufferQuota.large(4);
+
+  final CommitPriority priority;
+
+  Disk() {
+    this(InstantSource.system());
+  }
+
+  Disk(InstantSource clock) {
+    this.priority = new CommitPriority(clock);
+  }
 
   <T> T call(Work<T> work) throws IOException {
     return operations.call(work);
@@ -76,7 +96,16 @@ final class Disk {
 
   /** Runs a write that bypasses the page cache. */
   void writeDirect(Task task) throws IOException {
-    directWrites.run(task);
+    if (!priority.isServingCommits()) {
+      directWrites.run(task);
+      return;
+    }
+    onlyWrite.acquireUninterruptibly();
+    try {
+      directWrites.run(task);
+    } finally {
+      onlyWrite.release();
+    }
   }
 
   /** Runs a write to the page cache. */

@@ -2,6 +2,7 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.ExtentDownload;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
 import dev.trivet.state.entry.ExtentId;
@@ -61,9 +62,9 @@ public final class ExtentCopier {
           new Source(
               holder.name(), (offset, sink) -> reads.read(holder, id, offset, 0, paced(sink))));
     }
-    for (Source source : sources) {
+    for (Member holder : placement.sources(id)) {
       try (ExtentWriter writer = local.receive(id, logTime)) {
-        complete(writer, size, source.reading().from(0, writer::append));
+        complete(writer, size, download(holder, id, size, writer));
         return;
       } catch (TrivetException e) {
         requireOther(e);
@@ -75,6 +76,27 @@ public final class ExtentCopier {
     try (ExtentWriter writer = local.receive(id, logTime)) {
       complete(writer, size, gather(id, sources, writer));
     }
+  }
+
+  /** Appends a node's entire copy, and returns its CRC64. */
+  private long download(Member holder, ExtentId id, long size, ExtentWriter writer) {
+    if (!local.peersServeFrames()) {
+      return reads.read(holder, id, 0, 0, paced(writer::append));
+    }
+    ExtentDownload download = new ExtentDownload(id.toByteString(), size, local.priority());
+    boolean hasMore;
+    do {
+      long before = writer.size();
+      hasMore =
+          download.next(
+              placement.network().frames(holder),
+              local.copyBuffers(),
+              QuorumExtents.STALL,
+              writer::append);
+      // Only now, so that a paced move holds no buffer that a repair needs.
+      pace.accept(Math.toIntExact(writer.size() - before));
+    } while (hasMore);
+    return download.crc64();
   }
 
   private ExtentStorage.Sink paced(ExtentStorage.Sink sink) {

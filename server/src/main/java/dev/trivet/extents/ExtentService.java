@@ -46,7 +46,7 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
 
   /** Returns the handler of a new framed connection. */
   public FrameService.Requests newConnection() {
-    return new FramedRequests(new IncomingCopy(local, writes), framedBytes);
+    return new FramedRequests(local, new IncomingCopy(local, writes), framedBytes);
   }
 
   /** The bytes of uploads that other nodes have sent in frames. */

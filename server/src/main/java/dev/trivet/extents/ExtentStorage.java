@@ -58,6 +58,18 @@ public interface ExtentStorage {
   Upload beginPrompt();
 
   /**
+   * Like {@link #beginPrompt}, for at most 1 MiB. It does not wait behind larger uploads either.
+   */
+  default Upload beginSmall() {
+    return beginPrompt();
+  }
+
+  /**
+   * Called between the steps of background work; see {@link dev.trivet.extents.io.CommitPriority}.
+   */
+  default void giveWay() {}
+
+  /**
    * Like {@link #beginPrompt}, for a copy that frees more than it takes: it is accepted below the
    * hard limit of {@link DiskSpace}, where there is one.
    */

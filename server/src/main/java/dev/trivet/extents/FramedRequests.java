@@ -8,16 +8,21 @@ import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
+import dev.trivet.proto.peer.ExtentReadRequest;
+import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Serves the {@link ExtentFrames} of one connection from another node. Confined to its thread. */
 final class FramedRequests implements FrameService.Requests {
+  private final LocalExtents local;
   private final IncomingCopy copy;
   private final LongAdder receivedBytes;
 
-  FramedRequests(IncomingCopy copy, LongAdder receivedBytes) {
+  FramedRequests(LocalExtents local, IncomingCopy copy, LongAdder receivedBytes) {
+    this.local = local;
     this.copy = copy;
     this.receivedBytes = receivedBytes;
   }
@@ -34,6 +39,9 @@ final class FramedRequests implements FrameService.Requests {
         case ExtentFrames.BEGIN -> copy.begin(parse(ExtentHeader.parser(), payload));
         case ExtentFrames.DATA -> append(payload);
         case ExtentFrames.END -> copy.end(parse(ExtentEnd.parser(), payload));
+        case ExtentFrames.READ -> {
+          return read(parse(ExtentReadRequest.parser(), payload), buffers);
+        }
         default -> throw ErrorCode.UNIMPLEMENTED.exception("unknown frame type " + type);
       }
       return ByteBuffer.allocate(0);
@@ -48,6 +56,35 @@ final class FramedRequests implements FrameService.Requests {
     Chunk chunk = Chunk.parse(writer.size(), payload, null);
     receivedBytes.add(chunk.length());
     writer.append(chunk);
+  }
+
+  private ByteBuffer read(ExtentReadRequest request, FrameService.Buffers buffers) {
+    ExtentId id = IncomingCopy.parseId(request.getId());
+    long offset = request.getOffset();
+    if (offset < 0
+        || request.getLength() <= 0
+        || request.getLength() > ExtentFrames.MAX_DATA_BYTES) {
+      throw ErrorCode.INVALID_RANGE.exception(
+          "cannot read " + request.getLength() + " bytes at " + offset + " in one frame");
+    }
+    LocalExtents.Reading<ByteBuffer> reading =
+        reader -> {
+          int length = Math.clamp(reader.size() - offset, 0, (int) request.getLength());
+          ByteBuffer response =
+              buffers.apply(
+                  length + ExtentFrames.trailerBytes(length) + ExtentFrames.READ_TAIL_BYTES);
+          reader.readInto(offset, response.slice(0, length));
+          response
+              .position(length)
+              .put(ExtentFrames.trailer(offset, List.of(response.slice(0, length))));
+          return response
+              .putLong(reader.size())
+              .putLong(reader.crc64())
+              .put((byte) (local.priority().isServingCommits() ? 1 : 0))
+              .flip();
+        };
+    // Small extents are read once, and would only displace the open files of mounts.
+    return offset == 0 ? local.read(id, reading) : local.readCached(id, reading);
   }
 
   private static <M> M parse(Parser<M> parser, ByteBuffer payload) {

@@ -5,6 +5,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentIndex.Copy;
+import dev.trivet.extents.io.CommitPriority;
+import dev.trivet.peer.frames.BufferQuota;
 import dev.trivet.state.ExtentPresence;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
@@ -46,7 +48,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private static final int MAX_SOUGHT = 10_000;
 
   private final ExtentDirectory files;
-  private final Disk disk = new Disk();
+  private final Disk disk;
   private final DiskSpace space;
 
   private final ExtentIndex index;
@@ -69,7 +71,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private volatile IntSupplier featureLevel = () -> 0;
   private volatile boolean isClosed;
 
-  private LocalExtents(Path folder, DiskSpace space) {
+  private LocalExtents(Path folder, DiskSpace space, Disk disk) {
+    this.disk = disk;
     this.space = space;
     this.files = new ExtentDirectory(folder, disk);
     this.index = new ExtentIndex(files);
@@ -92,7 +95,11 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * does that in the background. Extents are rejected at the hard limit of this disk.
    */
   public static LocalExtents open(Path folder, DiskSpace space) throws IOException {
-    LocalExtents extents = new LocalExtents(folder, space);
+    return open(folder, space, new Disk());
+  }
+
+  static LocalExtents open(Path folder, DiskSpace space, Disk disk) throws IOException {
+    LocalExtents extents = new LocalExtents(folder, space, disk);
     extents.files.open();
     return extents;
   }
@@ -180,6 +187,15 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   /** Whether every member serves frames on its peer port. */
   boolean peersServeFrames() {
     return featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA;
+  }
+
+  /** Shared by all background work of this node. */
+  public CommitPriority priority() {
+    return disk.priority;
+  }
+
+  BufferQuota copyBuffers() {
+    return disk.copyBuffers;
   }
 
   /** The disk that holds the extents. */

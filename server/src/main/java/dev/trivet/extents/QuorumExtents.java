@@ -48,16 +48,17 @@ import org.slf4j.LoggerFactory;
  * further upload waits for a permit, and fails with {@code TOO_MANY_REQUESTS} after a timeout. A
  * sender keeps its permit for its following extents, because what it has sent would otherwise be
  * lost. Uploads from slow senders and uploads with all bytes at hand have separate permits, so that
- * the latter do not wait behind the former. A limited number of streams may continue after their
- * upload has finished; further nodes fetch the extent later.
+ * the latter do not wait behind the former. So have small uploads, for which commits wait. A
+ * limited number of streams may continue after their upload has finished; further nodes fetch the
+ * extent later.
  */
 public final class QuorumExtents implements ExtentStorage {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumExtents.class);
 
-  // Together a quarter of the writes that a node accepts at once, because three nodes may send to
-  // it.
+  // With the small uploads, a third of the writes that a node accepts: three nodes may send to it.
   static final int MAX_STREAMED = 24;
   static final int MAX_PROMPT = 8;
+  private static final int MAX_SMALL = 8;
 
   static final int MAX_BUFFERS = 12;
   private static final int MAX_STRAGGLERS = 32;
@@ -88,6 +89,7 @@ public final class QuorumExtents implements ExtentStorage {
 
   private final Semaphore streamed = new Semaphore(MAX_STREAMED, true);
   private final Semaphore prompt = new Semaphore(MAX_PROMPT, true);
+  private final Semaphore small = new Semaphore(MAX_SMALL, true);
   private final Semaphore stragglers = new Semaphore(MAX_STRAGGLERS);
   private final BufferQuota buffers = BufferQuota.large(MAX_BUFFERS);
 
@@ -148,6 +150,16 @@ public final class QuorumExtents implements ExtentStorage {
   @Override
   public Upload beginPrompt() {
     return begin(takeTurn(prompt));
+  }
+
+  @Override
+  public Upload beginSmall() {
+    return begin(takeTurn(small));
+  }
+
+  @Override
+  public void giveWay() {
+    local.priority().giveWay();
   }
 
   @Override

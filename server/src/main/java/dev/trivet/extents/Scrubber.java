@@ -246,6 +246,7 @@ public final class Scrubber implements AutoCloseable {
   /** Sleeps between two reads, to limit the rate. */
   private void rest(int bytes, long bytesPerSecond) {
     readBytes.addAndGet(bytes);
+    local.priority().giveWay();
     try {
       if (owedNanos.addAndGet(TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond) >= MIN_REST_NANOS) {
         TimeUnit.NANOSECONDS.sleep(owedNanos.getAndSet(0));

@@ -13,7 +13,10 @@ import java.time.InstantSource;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the cleaner on a thread of its own, a quarter of the time at most unless space is short. */
+/**
+ * Runs the cleaner on a thread of its own, a quarter of the time at most unless space is short.
+ * While commits arrive, that is the quarter which all background work shares.
+ */
 final class CleanerDuty implements AutoCloseable {
   private static final Duration POLL = Duration.ofSeconds(2);
   private static final int REST_PER_WORK = 3;
@@ -22,12 +25,14 @@ final class CleanerDuty implements AutoCloseable {
   private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Cleaner cleaner;
+  private final ExtentStorage extents;
   private final PeriodicTask rounds = new PeriodicTask("cleaner", POLL, this::work);
 
   /** Held during a step, which must not outlive the store. */
   private final Semaphore stepping = new Semaphore(1);
 
   CleanerDuty(Store store, CommandLog log, ExtentStorage extents, DiskSpace disk) {
+    this.extents = extents;
     InstantSource monotonic = () -> Instant.EPOCH.plusNanos(System.nanoTime());
     this.cleaner = new Cleaner(store, log, extents, disk, monotonic, CleanerPolicy.DEFAULT);
   }
@@ -49,10 +54,16 @@ final class CleanerDuty implements AutoCloseable {
 
   private void work() throws InterruptedException {
     long began = System.nanoTime();
+    long restedNanos = 0;
     while (step()) {
       if (!cleaner.isUrgent()) {
-        long restNanos = REST_PER_WORK * (System.nanoTime() - began);
-        TimeUnit.NANOSECONDS.sleep(Math.min(restNanos, MAX_REST_NANOS));
+        long ended = System.nanoTime();
+        long restNanos = Math.min(REST_PER_WORK * (ended - began), MAX_REST_NANOS);
+        TimeUnit.NANOSECONDS.sleep(restNanos - restedNanos);
+        extents.giveWay();
+        // Giving way counts as rest, or the cleaner would fall behind a busy database.
+        restedNanos =
+            Math.clamp(restedNanos + System.nanoTime() - ended - restNanos, 0, MAX_REST_NANOS);
       }
       began = System.nanoTime();
     }

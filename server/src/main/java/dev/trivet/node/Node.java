@@ -162,6 +162,7 @@ public final class Node implements AutoCloseable {
     Lessor lessor = closer.add(new Lessor(store, channels));
     Placement placement = new Placement(store, channels, disk::room);
     MissingFetcher fetcher = closer.add(new MissingFetcher(localExtents, placement));
+    CommitDetector commits = new CommitDetector(localExtents.priority());
     PendingJoins pendingJoins = new PendingJoins();
     Replica replica =
         closer.add(
@@ -180,7 +181,8 @@ public final class Node implements AutoCloseable {
                 state,
                 channels,
                 pendingJoins,
-                new ReplicaObservers(List.of(hub, lessor, fetcher), channels::update, onFatal)));
+                new ReplicaObservers(
+                    List.of(hub, lessor, fetcher, commits), channels::update, onFatal)));
     localExtents.follow(replica::featureLevel);
     QuorumExtents extents =
         new QuorumExtents(
@@ -314,7 +316,8 @@ public final class Node implements AutoCloseable {
     api.monitoring().add(cleaner::addMetrics);
     api.monitoring().add(moves::addMetrics);
     api.monitoring().add(journals::addMetrics);
-    api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
+    api.frames()
+        .register(Frames.JOURNAL_APPEND, commits.around(new JournalAppends(journals.service())));
     api.monitoring().limitNames(options.metricNameLimit());
     api.monitoring().reportSettings(NodeSettings.of(options));
     if (!identity.isComplete()) {

@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -87,6 +88,37 @@ final class PeerFramesTest {
 
     assertThat(receiver.service.grpcBytes() - before)
         .isEqualTo(featureLevel < FeatureLevel.LARGE_DATA ? PAYLOAD.length : 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 50_000, (2 << 20) + 17})
+  void aRepairCopiesAnEntireExtentInFrames(int size) {
+    ExtentId id = new ExtentId(7, size);
+    byte[] payload = Arrays.copyOf(PAYLOAD, size);
+    Bytes.store(receiver.local, id, payload);
+    List<Integer> pieces = new ArrayList<>();
+
+    // The state may record only a prefix.
+    new ExtentCopier(sender.local, sender.placement, _ -> {}, pieces::add).copy(id, size / 2, 1);
+
+    assertThat(Arrays.mismatch(Bytes.read(sender.local, id, 0, size), payload)).isEqualTo(-1);
+    assertThat(pieces)
+        .as("gRPC would send 256 KiB at a time")
+        .hasSize(size / ExtentFrames.MAX_DATA_BYTES + 1);
+  }
+
+  @Test
+  void aRepairUsesGrpcWhileAMemberMayBeOlder() {
+    ExtentId id = new ExtentId(8, 1);
+    Bytes.store(receiver.local, id, PAYLOAD);
+    sender.local.follow(() -> FeatureLevel.LAYOUT);
+    List<Integer> pieces = new ArrayList<>();
+
+    new ExtentCopier(sender.local, sender.placement, _ -> {}, pieces::add)
+        .copy(id, PAYLOAD.length, 1);
+
+    assertHasPayload(sender, id);
+    assertThat(pieces).startsWith(Frames.MAX_BYTES);
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
+import dev.trivet.proto.peer.ExtentReadRequest;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.ByteArrayOutputStream;
@@ -38,7 +39,9 @@ public final class UploadFuzzTarget {
           ErrorCode.BAD_DIGEST,
           ErrorCode.INVALID_ARGUMENT,
           ErrorCode.UNREADABLE_REQUEST,
-          ErrorCode.UNIMPLEMENTED);
+          ErrorCode.UNIMPLEMENTED,
+          ErrorCode.INVALID_RANGE,
+          ErrorCode.EXTENT_UNAVAILABLE);
 
   private static @Nullable LocalExtents shared;
 
@@ -61,6 +64,15 @@ public final class UploadFuzzTarget {
     put(seed, ExtentFrames.DATA, RawFrames.data(0, 5));
     put(seed, -100, new byte[50]);
     put(seed, ExtentFrames.END, ExtentEnd.newBuilder().setSizeBytes(5005).build().toByteArray());
+    put(
+        seed,
+        ExtentFrames.READ,
+        ExtentReadRequest.newBuilder()
+            .setId(id)
+            .setOffset(3)
+            .setLength(5000)
+            .build()
+            .toByteArray());
     return List.of(seed.toByteArray());
   }
 

@@ -32,6 +32,16 @@ public final class ExtentFrames {
    */
   public static final int END = 10;
 
+  /**
+   * Between nodes, for repairs and moves. Carries an {@code ExtentReadRequest} for 1 byte to 1 MiB.
+   * The response is like a data frame, with less data at the extent's end, followed by the extent's
+   * size (8 bytes), its CRC64 (8 bytes), and whether the node is serving commits (1 byte).
+   */
+  public static final int READ = 11;
+
+  /** What follows the trailer in the response to {@link #READ}. */
+  public static final int READ_TAIL_BYTES = 2 * Long.BYTES + 1;
+
   public static final int MAX_DATA_BYTES = 1 << 20;
   public static final int BLOCK_BYTES = 4 << 10;
 

@@ -10,6 +10,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.io.Chunk;
+import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.blobs.Extent;
@@ -54,7 +55,7 @@ final class ExtentUpload
   @Override
   public void accept(WriteExtentRequest message) {
     if (upload == null) {
-      begin(message.getSessionId());
+      begin(message.getSessionId(), MAX_EXTENT_BYTES);
     }
     write(message.getData().size(), open -> open.write(message.getData()));
   }
@@ -91,7 +92,7 @@ final class ExtentUpload
   }
 
   /** Authorizes the caller, and waits for an upload permit. */
-  void begin(long sessionId) {
+  void begin(long sessionId, long maxBytes) {
     if (!isLiveHere(sessionId)) {
       Calls.awaitBarrier(log.readBarrier());
     }
@@ -100,7 +101,7 @@ final class ExtentUpload
       caller.storage(view).requireWrite(session);
       volume = session.getVolume();
     }
-    upload = extents.beginPrompt();
+    upload = maxBytes <= ExtentFrames.MAX_DATA_BYTES ? extents.beginSmall() : extents.beginPrompt();
   }
 
   /** By this node's state. It is harmless if that lags, because the mutation itself is fenced. */

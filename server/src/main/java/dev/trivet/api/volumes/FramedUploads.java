@@ -67,7 +67,7 @@ public final class FramedUploads implements ConnectionHandler {
     }
     beganNanos = System.nanoTime();
     upload = uploads.apply(call.caller().uncached());
-    upload.begin(sessionId);
+    upload.begin(sessionId, announcedBytes);
     return ByteBuffer.allocate(0);
   }
 

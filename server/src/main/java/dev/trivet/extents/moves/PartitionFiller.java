@@ -72,6 +72,12 @@ final class PartitionFiller {
   /** Null if a copy has succeeded, or a move has ended, since the last failure. */
   private final AtomicReference<@Nullable Stall> stall = new AtomicReference<>();
 
+  /**
+   * Whether the current turn replaces copies that are lost or unreachable, and so does not give way
+   * to commits.
+   */
+  private volatile boolean isUrgent;
+
   private record Stall(ErrorCode code, long sinceNanos) {}
 
   /** The progress of one move. */
@@ -174,6 +180,7 @@ final class PartitionFiller {
 
   private void copyForOneTurn(Fill fill) throws InterruptedException {
     long began = nanoClock.getAsLong();
+    isUrgent = placement.reachableHolders(fill.partition).size() < fill.partition.holders().size();
     List<ExtentId> page = page(fill.partition, fill.passed);
     Semaphore permits = new Semaphore(COPIES_AT_ONCE);
     try (ExecutorService threads =
@@ -293,6 +300,9 @@ final class PartitionFiller {
 
   private void pace(int bytes) {
     receivedBytes.addAndGet(bytes);
+    if (!isUrgent) {
+      local.priority().giveWay();
+    }
     long bytesPerSecond;
     try (ReadView view = placement.store().view()) {
       bytesPerSecond = Counter.MOVE_BYTES_PER_SECOND.in(view);

@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
@@ -85,11 +86,38 @@ public final class PeerConnections implements AutoCloseable {
    */
   public PeerConnection begin(
       int type, ByteBuffer request, Duration timeout, Cancellation cancellation) {
-    Consumer<PeerConnection> first =
+    return open(
         connection -> {
           connection.send(type, timeout, request);
           connection.awaitResponses(0, timeout);
+        },
+        timeout,
+        cancellation);
+  }
+
+  /**
+   * Makes an idempotent request.
+   *
+   * @param buffers supplies the memory for a large response, given its size
+   * @param onResponse must not retain the response
+   */
+  public void exchange(
+      int type,
+      ByteBuffer request,
+      Duration timeout,
+      IntFunction<ByteBuffer> buffers,
+      Consumer<ByteBuffer> onResponse) {
+    Cancellation unused = new Cancellation();
+    Consumer<PeerConnection> only =
+        connection -> {
+          connection.send(type, timeout, request);
+          onResponse.accept(connection.receive(timeout, buffers));
         };
+    release(open(only, timeout, unused), unused);
+  }
+
+  private PeerConnection open(
+      Consumer<PeerConnection> first, Duration timeout, Cancellation cancellation) {
     PeerConnection pooled = poll();
     if (pooled != null) {
       try {

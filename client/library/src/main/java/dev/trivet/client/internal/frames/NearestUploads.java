@@ -86,7 +86,10 @@ public final class NearestUploads {
       return response;
     } catch (TrivetException e) {
       boolean isReusable =
-          connection.isOpen() && connection.pending() == 0 && ROUTINE.contains(e.code());
+          connection.isOpen()
+              && connection.isFlushed()
+              && connection.pending() == 0
+              && ROUTINE.contains(e.code());
       if (isReusable) {
         idle.push(connection);
       } else {
