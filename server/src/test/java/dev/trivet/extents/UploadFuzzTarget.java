@@ -88,7 +88,14 @@ public final class UploadFuzzTarget {
       shared = LocalExtents.open(Path.of("extents").toAbsolutePath());
       shared.follow(() -> FeatureLevel.HIGHEST);
     }
-    new UploadFuzzTarget(shared).run(ByteBuffer.wrap(input));
+    var _ = check(shared, input);
+  }
+
+  /** Returns the number of extents that the input has completed. */
+  static int check(LocalExtents local, byte[] input) throws IOException {
+    UploadFuzzTarget target = new UploadFuzzTarget(local);
+    target.run(ByteBuffer.wrap(input));
+    return target.ended.size();
   }
 
   private void run(ByteBuffer input) throws IOException {
