@@ -1,44 +1,53 @@
 # Prints the tables of compare-gluster. Reads the output of `trivet bench mount --pids` from the files SYSTEM-RUN.txt, for the
-# space-separated names in system_list and run_list. Ratios compare the first system with each other one.
+# space-separated names in system_list and the runs from 1 to run_count. Ratios compare the first system's median with each other one.
 
-function read_results(s, r,    file) {
-  file = systems[s] "-" runs[r] ".txt"
+# Keeps each cell's values in ascending order.
+function add(table, row, row_unit, s, number,    i) {
+  if (!((table, row) in unit)) { rows[table, ++row_count[table]] = row; unit[table, row] = row_unit }
+  for (i = ++count[table, row, s]; i > 1 && value[table, row, s, i - 1] > number; i--) value[table, row, s, i] = value[table, row, s, i - 1]
+  value[table, row, s, i] = number
+}
+
+function read_results(s, r,    file, row, i) {
+  file = systems[s] "-" r ".txt"
   while ((getline <file) > 0) {
     if ($2 !~ /^[0-9]/) continue
-    if (!($1 in unit)) { rows[++row_count] = $1; unit[$1] = $3 }
     gsub(",", "", $2)
-    value["rate", $1, s, r] = $2 + 0
-    value["cpu", $1, s, r] = $4 + 0
+    row = "`" $1 "`"
+    add("rate", row, $3, s, $2 + 0)
+    add("cpu", row, ($3 == "MiB/s" ? "CPU ms/MiB" : "CPU ms"), s, $4 + 0)
+    for (i = 4; i < NF; i++) if ($i ~ /^p(50|99)$/) add("latency", row ", " $i, "ms", s, $(i + 1) + 0)
   }
+  close(file)
 }
 
-function figure(kind, row, s, r) {
-  return (kind, row, s, r) in value ? sprintf(kind == "rate" ? "%.0f" : "%.2f", value[kind, row, s, r]) : "-"
+function median(cell) {
+  return (value[cell, int((count[cell] + 1) / 2)] + value[cell, int(count[cell] / 2) + 1]) / 2
 }
 
-function ratio(kind, row, s, r) {
-  if (!((kind, row, 1, r) in value && (kind, row, s, r) in value && value[kind, row, s, r] > 0)) return "-"
-  return sprintf("%.2f", value[kind, row, 1, r] / value[kind, row, s, r])
+function figure(cell, format,    text) {
+  if (!count[cell]) return "-"
+  text = sprintf(format, median(cell))
+  if (count[cell] > 1) text = text sprintf(" (" format " to " format ")", value[cell, 1], value[cell, count[cell]])
+  return count[cell] < run_count ? text ", " count[cell] " of " run_count " runs" : text
 }
 
-function print_cell(kind, row, s, is_ratio,    r) {
-  for (r = 1; r <= run_count; r++) {
-    printf " %s %s", (is_ratio ? ratio(kind, row, s, r) : figure(kind, row, s, r)), (r < run_count ? "/" : "|")
-  }
+function ratio(first, other) {
+  return count[first] && median(other) > 0 ? sprintf("%.2f", median(first) / median(other)) : "-"
 }
 
-function print_table(kind,    s, i, row) {
+function print_table(table, format,    s, i, key) {
   printf "| row | unit |"
-  for (s = 1; s <= system_count; s++) printf " %s%s |", title[systems[s]], (run_count > 1 ? ", " runs[1] " / " runs[2] : "")
+  for (s = 1; s <= system_count; s++) printf " %s |", title[systems[s]]
   for (s = 2; s <= system_count; s++) printf " ratio to %s |", title[systems[s]]
   printf "\n|---|"
   for (s = 1; s <= system_count; s++) printf "---|---|"
   print ""
-  for (i = 1; i <= row_count; i++) {
-    row = rows[i]
-    printf "| `%s` | %s |", row, (kind == "rate" ? unit[row] : unit[row] == "MiB/s" ? "CPU ms/MiB" : "CPU ms")
-    for (s = 1; s <= system_count; s++) print_cell(kind, row, s, 0)
-    for (s = 2; s <= system_count; s++) print_cell(kind, row, s, 1)
+  for (i = 1; i <= row_count[table]; i++) {
+    key = table SUBSEP rows[table, i]
+    printf "| %s | %s |", rows[table, i], unit[key]
+    for (s = 1; s <= system_count; s++) printf " %s |", figure(key SUBSEP s, format)
+    for (s = 2; s <= system_count; s++) printf " %s |", ratio(key SUBSEP 1, key SUBSEP s)
     print ""
   }
 }
@@ -46,9 +55,12 @@ function print_table(kind,    s, i, row) {
 BEGIN {
   title["trivet"] = "Trivet"; title["baseline"] = "baseline"; title["gluster"] = "GlusterFS"
   system_count = split(system_list, systems)
-  run_count = split(run_list, runs)
   for (s = 1; s <= system_count; s++) for (r = 1; r <= run_count; r++) read_results(s, r)
-  print_table("rate")
+  print_table("rate", "%.0f")
   print ""
-  print_table("cpu")
+  print_table("cpu", "%.2f")
+  if (row_count["latency"]) {
+    print ""
+    print_table("latency", "%.1f")
+  }
 }

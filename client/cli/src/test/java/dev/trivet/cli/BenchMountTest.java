@@ -50,6 +50,18 @@ final class BenchMountTest {
   }
 
   @Test
+  void logRowsReportTheLatencyOfCommitsWithTheRateOfTheOtherWrites() {
+    assertThat(bench("--rows", "log-checkpoint,log-copy,log-idle")).isZero();
+
+    String latency = " +commits: p50 [0-9.]+ ms, p99 [0-9.]+ ms\n";
+    assertThat(cli.out())
+        .matches(
+            "seq-write .* MiB/s\nlog-idle .* commits/s%slog-copy .* MiB/s%slog-checkpoint .* pages/s%s"
+                .formatted(latency, latency, latency));
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void scaleComparesEachRowWithItsRateAtATenth() {
     assertThat(bench("--scale")).isZero();
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
@@ -15,12 +16,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** The rows that run a database with full durability. */
 final class Databases {
   private static final int COMMITS_PER_STEP = 10;
   private static final String POSTGRES = "postgres";
+  private static final String TRANSACTION_LOG = "transactions";
   private static final Path DEBIAN_VERSIONS = Path.of("/usr/lib/postgresql");
   private static final Pattern TPS = Pattern.compile("tps = ([0-9.]+)");
 
@@ -76,30 +79,76 @@ final class Databases {
 
   /** The default TPC-B-like transactions: four clients, scale 5, data checksums. */
   Rate pgbench(Duration duration) throws IOException, InterruptedException {
+    return runPgbench(duration, new PgbenchLoad(5, 4, "", /* timesCommits= */ false), List.of());
+  }
+
+  /**
+   * The same with eight clients, about 600 MiB of data in 256 MiB of memory, and a checkpoint every
+   * 30 seconds.
+   */
+  Rate largePgbench(Duration duration) throws IOException, InterruptedException {
+    String settings = "-c shared_buffers=64MB -c checkpoint_timeout=30";
+    try (MemoryLimit memory = MemoryLimit.of(256 << 20)) {
+      return runPgbench(
+          duration,
+          new PgbenchLoad(40, 8, settings, /* timesCommits= */ true),
+          memory.commandPrefix());
+    }
+  }
+
+  private record PgbenchLoad(int scale, int clients, String settings, boolean timesCommits) {}
+
+  private Rate runPgbench(Duration duration, PgbenchLoad load, List<Object> serverPrefix)
+      throws IOException, InterruptedException {
     Path data = Files.createTempDirectory(root, "pg");
     Path sockets = Files.createTempDirectory(scratch, "pg");
     Postgres postgres = new Postgres(debianPrograms(), ownedByServer(data, sockets));
     // Before anything starts.
     var _ = Programs.find("pgbench", postgres.directories);
     postgres.run("initdb", "--no-sync", "-k", "-D", data);
-    String settings = "-h '' -k '" + sockets + "'";
-    postgres.run(
-        "pg_ctl", "-D", data, "-l", sockets.resolve("log"), "-o", settings, "-t", 300, "start");
+    String settings = "-h '' -k '" + sockets + "' " + load.settings();
+    postgres
+        .under(serverPrefix)
+        .run(
+            "pg_ctl", "-D", data, "-l", sockets.resolve("log"), "-o", settings, "-t", 300, "start");
     try {
-      postgres.run("pgbench", "-h", sockets, "-iq", "-s", 5, POSTGRES);
+      postgres.run("pgbench", "-h", sockets, "-iq", "-s", load.scale(), POSTGRES);
       long seconds = Math.max(1, duration.toSeconds());
       long cpuBefore = stopwatch.cpuMicros();
-      String report = postgres.run("pgbench", "-h", sockets, "-c", 4, "-T", seconds, POSTGRES);
+      List<Object> options =
+          new ArrayList<>(List.of("-h", sockets, "-c", load.clients(), "-T", seconds));
+      if (load.timesCommits()) {
+        options.addAll(List.of("-l", "--log-prefix", sockets.resolve(TRANSACTION_LOG)));
+      }
+      options.add(POSTGRES);
+      String report = postgres.run("pgbench", options.toArray());
       Matcher tps = TPS.matcher(report);
       if (!tps.find()) {
         throw new IOException("pgbench reported no rate: " + report.strip());
       }
       double perSecond = Double.parseDouble(tps.group(1));
-      return new Rate(
-          perSecond, (stopwatch.cpuMicros() - cpuBefore) / Math.max(1, perSecond * seconds));
+      Rate rate =
+          new Rate(
+              perSecond, (stopwatch.cpuMicros() - cpuBefore) / Math.max(1, perSecond * seconds));
+      return load.timesCommits() ? rate.withCommits(transactionMicros(sockets)) : rate;
     } finally {
       postgres.run("pg_ctl", "-D", data, "-m", "immediate", "stop");
     }
+  }
+
+  /** The third column of pgbench's log, whose name ends with a process id. */
+  private static LongStream transactionMicros(Path directory) throws IOException {
+    LongStream.Builder micros = LongStream.builder();
+    try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, TRANSACTION_LOG + ".*")) {
+      for (Path log : logs) {
+        try (Stream<String> lines = Files.lines(log)) {
+          lines.forEach(line -> micros.add(Long.parseLong(line.split(" ", 4)[2])));
+        }
+      }
+    } catch (NumberFormatException e) {
+      throw new IOException("pgbench logged a failed transaction", e);
+    }
+    return micros.build();
   }
 
   /** Debian keeps the server's programs off the PATH; the newest version comes first. */
@@ -140,6 +189,10 @@ final class Databases {
     Postgres(Path[] directories, List<Object> asUser) {
       this.directories = directories;
       this.asUser = asUser;
+    }
+
+    Postgres under(List<Object> prefix) {
+      return new Postgres(directories, Stream.concat(prefix.stream(), asUser.stream()).toList());
     }
 
     String run(String program, Object... arguments) throws IOException, InterruptedException {

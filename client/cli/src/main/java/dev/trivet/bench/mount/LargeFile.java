@@ -7,20 +7,24 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /** The rows that use one large file of incompressible data. */
 final class LargeFile {
   private static final int MIB = 1 << 20;
   private static final int PAGE_BYTES = 8192;
   private static final int POOL_BYTES = 16 * MIB;
+  private static final int SYNC_MEBIBYTES = 32;
 
   private final Stopwatch stopwatch;
   private final Path file;
   private final SplittableRandom random = new SplittableRandom();
   private long mebibytes;
+  private @Nullable ByteBuffer randomBytes;
 
   LargeFile(Path file, Stopwatch stopwatch) {
     this.stopwatch = stopwatch;
@@ -29,10 +33,7 @@ final class LargeFile {
 
   /** Appends up to this size and syncs. */
   Rate grow(long toMebibytes) throws IOException, InterruptedException {
-    ByteBuffer pool = ByteBuffer.allocateDirect(POOL_BYTES + MIB);
-    while (pool.hasRemaining()) {
-      pool.putLong(random.nextLong());
-    }
+    ByteBuffer pool = randomPool();
     return stopwatch.of(
         toMebibytes - mebibytes,
         () -> {
@@ -90,11 +91,68 @@ final class LargeFile {
     }
   }
 
+  /**
+   * Overwrites random pages in ascending order and syncs after each 32 MiB, as a database's
+   * checkpoints do.
+   */
+  Rate checkpoint(Duration duration) throws IOException, InterruptedException {
+    ByteBuffer pool = randomPool();
+    int count = (int) Math.min(SYNC_MEBIBYTES * MIB / PAGE_BYTES, pages() / 2);
+    try (FileChannel channel = FileChannel.open(file, WRITE)) {
+      return stopwatch
+          .during(
+              duration,
+              1,
+              (_, _) -> {
+                for (long page :
+                    random.longs(0, pages()).distinct().limit(count).sorted().toArray()) {
+                  write(
+                      channel,
+                      pool.slice(random.nextInt(POOL_BYTES), PAGE_BYTES),
+                      page * PAGE_BYTES);
+                }
+                channel.force(true);
+              })
+          .times(count);
+    }
+  }
+
+  /** Writes, syncs and removes another file of this size, again and again. */
+  Rate copy(Duration duration, long sizeMebibytes) throws IOException, InterruptedException {
+    ByteBuffer pool = randomPool();
+    Path copy = file.resolveSibling("copy");
+    return stopwatch
+        .during(
+            duration,
+            1,
+            (_, _) -> {
+              try (FileChannel channel = FileChannel.open(copy, CREATE, WRITE)) {
+                for (long at = 0; at < sizeMebibytes; at++) {
+                  write(channel, pool.slice(random.nextInt(POOL_BYTES), MIB), at * MIB);
+                }
+                channel.force(true);
+              } finally {
+                Files.deleteIfExists(copy);
+              }
+            })
+        .times(sizeMebibytes);
+  }
+
+  private ByteBuffer randomPool() {
+    if (randomBytes == null) {
+      randomBytes = ByteBuffer.allocateDirect(POOL_BYTES + MIB);
+      while (randomBytes.hasRemaining()) {
+        randomBytes.putLong(random.nextLong());
+      }
+    }
+    return randomBytes;
+  }
+
   private long pages() {
     return mebibytes * (MIB / PAGE_BYTES);
   }
 
-  private static void write(FileChannel channel, ByteBuffer bytes, long offset) throws IOException {
+  static void write(FileChannel channel, ByteBuffer bytes, long offset) throws IOException {
     while (bytes.hasRemaining()) {
       channel.write(bytes, offset + bytes.position());
     }

@@ -24,6 +24,7 @@ public final class MountBench {
   private final LargeFile large;
   private final SmallFiles small;
   private final Databases databases;
+  private final CommitLog log;
   private final Consumer<MountBenchRow> report;
 
   private MountBench(MountLoad load, Path root, Path scratch, Consumer<MountBenchRow> report) {
@@ -33,6 +34,7 @@ public final class MountBench {
     this.large = new LargeFile(largePath, stopwatch);
     this.small = new SmallFiles(root, scratch, stopwatch);
     this.databases = new Databases(root, scratch, stopwatch);
+    this.log = new CommitLog(root.resolve("log"), stopwatch);
     this.report = report;
   }
 
@@ -86,6 +88,11 @@ public final class MountBench {
         if (!load.pids().isEmpty()) {
           result.setServerCpuUsPerOp(rate.cpuMicros());
         }
+        if (rate.commits() != null) {
+          result
+              .setCommitP50Ms(rate.commits().p50Millis())
+              .setCommitP99Ms(rate.commits().p99Millis());
+        }
         measured.add(row);
       } catch (Programs.MissingException e) {
         result.setSkipped(String.valueOf(e.getMessage()));
@@ -116,6 +123,10 @@ public final class MountBench {
       case DIRECTORY_STAT -> small.statFiles();
       case DIRECTORY_LIST -> small.listDirectory();
       case DIRECTORY_CHURN -> small.churnDirectory(load.duration());
+      case LOG_IDLE -> log.alone(load.duration());
+      case LOG_COPY -> log.beside(() -> large.copy(load.duration().multipliedBy(3), mebibytes));
+      case LOG_CHECKPOINT -> log.beside(() -> large.checkpoint(load.duration().multipliedBy(3)));
+      case PGBENCH_LARGE -> databases.largePgbench(load.duration().multipliedBy(12));
     };
   }
 

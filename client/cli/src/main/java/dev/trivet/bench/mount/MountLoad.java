@@ -10,7 +10,7 @@ import java.util.Set;
 /**
  * What to measure.
  *
- * @param duration of each row that runs for a time; pgbench runs three times as long
+ * @param duration of each row that runs for a time; some rows run for a multiple of it
  * @param fileMebibytes the size of the large file
  * @param files in the tree, and in the large directory
  * @param dropsCaches whether to drop the whole machine's caches before each cold row

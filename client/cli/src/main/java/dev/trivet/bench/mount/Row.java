@@ -25,11 +25,18 @@ public enum Row {
   DIRECTORY_FILL("dir-fill", "files/s"),
   DIRECTORY_STAT("dir-stat", "files/s"),
   DIRECTORY_LIST("dir-list", "files/s"),
-  DIRECTORY_CHURN("dir-create-remove", "files/s");
+  DIRECTORY_CHURN("dir-create-remove", "files/s"),
+  LOG_IDLE("log-idle", "commits/s"),
+  LOG_COPY("log-copy", "MiB/s"),
+  LOG_CHECKPOINT("log-checkpoint", "pages/s"),
+  PGBENCH_LARGE("pgbench-large", "tps");
 
   /** The rows of an ordinary run. */
   public static final Set<Row> STANDARD =
-      Collections.unmodifiableSet(EnumSet.range(SEQ_WRITE, PGBENCH));
+      Collections.unmodifiableSet(
+          EnumSet.complementOf(
+              EnumSet.of(
+                  DIRECTORY_FILL, DIRECTORY_STAT, DIRECTORY_LIST, DIRECTORY_CHURN, PGBENCH_LARGE)));
 
   /** The rows whose cost must not depend on the size of the file or directory. */
   public static final Set<Row> SCALING =
@@ -80,7 +87,7 @@ public enum Row {
   /** The row that creates the files that this one uses; null if it needs none. */
   @Nullable Row prerequisite() {
     return switch (this) {
-      case SEQ_READ, RANDOM_READ, OVERWRITE_SYNC -> SEQ_WRITE;
+      case SEQ_READ, RANDOM_READ, OVERWRITE_SYNC, LOG_CHECKPOINT -> SEQ_WRITE;
       case LIST_TREE, READ_TREE, REREAD, REMOVE_TREE -> UNTAR;
       case DIRECTORY_STAT, DIRECTORY_LIST, DIRECTORY_CHURN -> DIRECTORY_FILL;
       default -> null;

@@ -46,7 +46,7 @@ final class BenchMountCommand implements Callable<Integer> {
       defaultValue = "6",
       converter = Seconds.Fractional.class,
       description =
-          "For each timed row; three times as long for pgbench (default: ${DEFAULT-VALUE}).")
+          "For each timed row; three times as long for pgbench, log-copy and log-checkpoint, and twelve times for pgbench-large (default: ${DEFAULT-VALUE}).")
   private double seconds;
 
   @Option(
@@ -125,6 +125,14 @@ final class BenchMountCommand implements Callable<Integer> {
       notes.add(
           String.format(
               Locale.ROOT, "%8.3f ms of CPU time each", row.getServerCpuUsPerOp() / 1000));
+    }
+    if (row.hasCommitP50Ms()) {
+      notes.add(
+          String.format(
+              Locale.ROOT,
+              "commits: p50 %.2f ms, p99 %.2f ms",
+              row.getCommitP50Ms(),
+              row.getCommitP99Ms()));
     }
     Double first = firstValues.putIfAbsent(row.getRow(), row.getValue());
     if (scales) {
