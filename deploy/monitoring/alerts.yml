@@ -201,7 +201,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A journal cannot be closed, which blocks its volume, backups and membership changes. See 'trivet doctor'."
+          summary: "A journal cannot be closed, which blocks its volume, moves, backups and membership changes. See 'trivet doctor'."
           runbook: docs/how-to/troubleshooting.md#a-journal-is-blocked
 
       # The second condition covers a node that closed the journal before its first scrape.

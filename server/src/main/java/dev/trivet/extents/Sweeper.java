@@ -10,9 +10,11 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.ObjectQueries.Garbage;
 import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,9 +54,10 @@ import org.slf4j.LoggerFactory;
  * <p>Orphans: a file without a row. Its upload was abandoned, the command that should reference it
  * was rejected, or its garbage row was dropped while this node was down. It is unlinked only once a
  * command that references it would be rejected: its upload began more than an hour of log time ago,
- * and commands are accepted for 45 minutes. This node may lag behind the log, so it passes a read
- * barrier that starts after the file was seen, and checks again. As a precaution, the file must
- * also be more than an hour old by this machine's clock.
+ * and commands are accepted for 45 minutes. An fsynced journal entry may name it too, so that hour
+ * ends at the opening of the oldest unclosed journal. This node may lag behind the log, so it
+ * passes a read barrier that starts after the file was seen, and checks again. As a precaution, the
+ * file must also be more than an hour old by this machine's clock.
  *
  * <p>With a layout, a reader may be on a node without a copy. So the other members are asked what
  * their readers hold before anything is unlinked.
@@ -281,21 +284,25 @@ public final class Sweeper implements AutoCloseable {
 
   private List<Orphan> orphansOf(List<ExtentId> ids) {
     List<ExtentId> unknown;
-    long logTime;
+    long expiredBefore;
     try (ReadView view = store.view()) {
-      logTime = Counter.LOG_TIME.in(view);
+      expiredBefore = uploadsExpiredBefore(view);
       unknown = ids.stream().filter(id -> ObjectQueries.extent(view, id) == null).toList();
     }
     return unknown.stream()
         .filter(this::isOldFile)
         .map(id -> new Orphan(id, beganMillis(id)))
-        .filter(orphan -> isExpired(orphan, logTime))
+        .filter(orphan -> orphan.beganMillis() < expiredBefore)
         .toList();
   }
 
-  /** Whether every command that references the orphan would now be rejected. */
-  private static boolean isExpired(Orphan orphan, long logTime) {
-    return logTime - orphan.beganMillis() > ORPHAN_AGE.toMillis();
+  /**
+   * No later command or replay can be the first to reference an upload that began before this log
+   * time. It never goes back, so the rows may lag.
+   */
+  public static long uploadsExpiredBefore(Rows rows) {
+    return Math.min(Counter.LOG_TIME.in(rows), Journals.oldestOpeningMillis(rows))
+        - ORPHAN_AGE.toMillis();
   }
 
   private boolean isOldFile(ExtentId id) {

@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * The records of one epoch on this node's disk. Only their locations are in memory. Records may
- * overlap, and there may be gaps among the entries that are applied. Callers hold this object's
+ * overlap, and there may be gaps among the entries that are committed. Callers hold this object's
  * monitor.
  */
 final class HeldEpoch {
@@ -63,12 +63,12 @@ final class HeldEpoch {
     return append.getFirst() + append.getEntriesCount() - 1;
   }
 
-  /** When this returns, each entry up to the request's last is on the disk or applied. */
+  /** When this returns, each entry up to the request's last is on the disk or committed. */
   void append(JournalAppend append, long applied) throws IOException {
     JournalInvariant.TAIL_FOLLOWS_SEAL.require(
         !hasReportedTail, "an append is admitted after the tail was reported");
     discard(applied);
-    if (append.getFirst() - 1 > Math.max(synced, applied)) {
+    if (!append.getFollowsCommit() && append.getFirst() - 1 > Math.max(synced, applied)) {
       throw ErrorCode.PRECONDITION_FAILED.exception(
           "this node lacks the entries before " + append.getFirst());
     }

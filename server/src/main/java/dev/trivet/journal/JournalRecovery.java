@@ -14,6 +14,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.StoreException;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -32,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's work on journals: it seals those that are idle or whose holders are no longer the
- * voters, and replays and closes all sealed ones.
+ * The leader's work on journals: it seals those that are idle or old, or whose holders are no
+ * longer the voters, and replays and closes all sealed ones.
  *
  * <p>Owns the threads {@code journal-recovery}. A journal that cannot be closed occupies one only
  * for an attempt, so it does not hold up the others.
@@ -43,6 +44,11 @@ public final class JournalRecovery implements AutoCloseable {
 
   /** Shorter than a session, so a lost mount's journal is closed before its volume is needed. */
   private static final long IDLE_MILLIS = 8_000;
+
+  /**
+   * Nodes keep all abandoned uploads that an unclosed journal might name, so its age is limited.
+   */
+  private static final long MAX_AGE_MILLIS = 30 * 60_000;
 
   private static final Duration RESPONSE_LIMIT = Duration.ofSeconds(5);
 
@@ -57,7 +63,7 @@ public final class JournalRecovery implements AutoCloseable {
   private final Supplier<AppliedJournals> applied;
   private final HolderService local;
   private final RecoveryDelays delays = new RecoveryDelays(System::nanoTime);
-  private final JournalReplay replay = new JournalReplay(this::commit);
+  private final JournalReplay replay;
 
   /** The epochs that are queued or being worked on. */
   private final Set<Long> active = ConcurrentHashMap.newKeySet();
@@ -67,11 +73,16 @@ public final class JournalRecovery implements AutoCloseable {
           THREADS, Thread.ofPlatform().name("journal-recovery-", 0).daemon().factory());
 
   public JournalRecovery(
-      CommandLog log, PeerNetwork peers, Supplier<AppliedJournals> applied, HolderService local) {
+      CommandLog log,
+      PeerNetwork peers,
+      Supplier<AppliedJournals> applied,
+      HolderService local,
+      NamedExtents extents) {
     this.log = log;
     this.peers = peers;
     this.applied = applied;
     this.local = local;
+    this.replay = new JournalReplay(this::commit, extents::areStored);
   }
 
   public JournalReplay replay() {
@@ -79,18 +90,26 @@ public final class JournalRecovery implements AutoCloseable {
   }
 
   /** Starts the work that is due at this log time. Call it often, on the leader. */
-  public void round(long nowMillis, List<Member> voters) {
+  public void round(long nowMillis, List<Member> voters, int featureLevel) {
     Set<Long> voterIds = voters.stream().map(Member::id).collect(Collectors.toSet());
     delays.retain(applied.get().unclosed().values());
     for (JournalRecord journal : applied.get().unclosed().values()) {
       boolean isDue =
           journal.getState() == JournalRecord.State.SEALED
               || nowMillis - journal.getUpdatedMillis() > IDLE_MILLIS
+              || isOld(journal, nowMillis, featureLevel)
               || !voterIds.equals(Set.copyOf(journal.getHoldersList()));
       if (isDue && !delays.isBackingOff(journal) && active.add(journal.getEpoch())) {
         threads.execute(() -> recover(journal.getVolumeId(), journal.getEpoch()));
       }
     }
+  }
+
+  /** A journal from before an upgrade is replaced too, by one that may name extents. */
+  private static boolean isOld(JournalRecord journal, long nowMillis, int featureLevel) {
+    return journal.hasExtentTerms()
+        ? nowMillis - journal.getExtentTerms().getOpenedMillis() > MAX_AGE_MILLIS
+        : featureLevel >= FeatureLevel.LARGE_DATA;
   }
 
   private void recover(long volumeId, long epoch) {

@@ -7,6 +7,7 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalOperations;
 import dev.trivet.proto.journal.JournalPosition;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,14 +41,20 @@ public final class JournalReplay {
   private static final Parser<JournalOperations> ENTRY =
       DiscardUnknownFieldsParser.wrap(JournalOperations.parser());
 
+  /** Bounds a command's work in apply, as a mount does for its checkpoints. */
+  private static final int MAX_EXTENT_SLICES = 512;
+
   private final Function<JournalCommand, Outcome> commit;
+  private final Predicate<List<Slice>> areStored;
   private final LongAdder replayedEntries = new LongAdder();
   private final LongAdder incomplete = new LongAdder();
 
   /**
    * @param commit applies a command; may block, and throws if the outcome is unknown
+   * @param areStored whether the slices' extents are known to exist; may block
    */
-  public JournalReplay(Function<JournalCommand, Outcome> commit) {
+  public JournalReplay(Function<JournalCommand, Outcome> commit, Predicate<List<Slice>> areStored) {
+    this.areStored = areStored;
     this.commit = commit;
   }
 
@@ -75,12 +83,19 @@ public final class JournalReplay {
    */
   public boolean step(JournalRecord journal, Collection<JournalTail> tails) {
     if (hasEntries(tails)) {
-      return replay(
-          journal,
+      List<ByteString> entries =
           Collections.max(tails, Comparator.comparingInt(JournalTail::getEntriesCount))
-              .getEntriesList());
-    }
-    if (isAtEnd(journal, tails)) {
+              .getEntriesList();
+      int count = journal.hasExtentTerms() ? countReplayable(entries) : entries.size();
+      if (count > 0) {
+        return replay(journal, entries.subList(0, count));
+      }
+      // A node may return with the extent. Only an operator gives up the fsyncs that follow it.
+      if (!journal.getIsForced()) {
+        return false;
+      }
+      abandon(journal, "the next entry names an extent that no reachable node stores");
+    } else if (isAtEnd(journal, tails)) {
       close(journal);
     } else if (journal.getIsForced()) {
       abandon(journal, "an operator has forced the close");
@@ -88,6 +103,31 @@ public final class JournalReplay {
       return false;
     }
     return true;
+  }
+
+  /** How many of the first entries have their extents and fit in one command. */
+  private int countReplayable(List<ByteString> entries) {
+    int count = 0;
+    int sliceCount = 0;
+    for (ByteString entry : entries) {
+      List<Slice> slices = extentSlices(entry);
+      sliceCount += slices.size();
+      if ((count > 0 && sliceCount > MAX_EXTENT_SLICES)
+          || (!slices.isEmpty() && !areStored.test(slices))) {
+        break;
+      }
+      count++;
+    }
+    return count;
+  }
+
+  private static List<Slice> extentSlices(ByteString entry) {
+    try {
+      return NamedExtents.slices(ENTRY.parseFrom(entry).getOperationsList());
+    } catch (InvalidProtocolBufferException _) {
+      // The replay reports it.
+      return List.of();
+    }
   }
 
   private boolean replay(JournalRecord journal, List<ByteString> entries) {

@@ -78,13 +78,18 @@ public final class Coordinator {
 
   /** The next command to propose; null if there is nothing to do now. */
   public @Nullable LayoutCommand next(Layout layout, Observation seen) {
+    return next(layout, seen, Long.MAX_VALUE);
+  }
+
+  /** The same, if fences above an epoch must wait for a journal. Moves still begin meanwhile. */
+  public @Nullable LayoutCommand next(Layout layout, Observation seen, long fenceLimit) {
     noteContacts(layout, seen);
     LayoutCommand change = memberChange(layout, seen);
     if (change != null) {
       return change;
     }
     long epoch = fence.dueEpoch(layout, oldestUploadEpoch(layout, seen), seen.nowMillis);
-    return epoch > 0
+    return epoch > 0 && epoch <= fenceLimit
         ? LayoutCommand.newBuilder().setFenceEpoch(epoch).build()
         : moveChange(layout, seen);
   }

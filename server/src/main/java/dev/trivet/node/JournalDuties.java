@@ -2,10 +2,12 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.extents.ExtentStorage;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.HolderService;
 import dev.trivet.journal.JournalHolder;
 import dev.trivet.journal.JournalRecovery;
+import dev.trivet.journal.NamedExtents;
 import dev.trivet.journal.Segments;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.PeerNetwork;
@@ -35,13 +37,16 @@ public final class JournalDuties implements AutoCloseable {
   private final JournalRecovery recovery;
   private final PeriodicTask periodicTask = new PeriodicTask("journals", ROUND, this::round);
 
-  public JournalDuties(Replica replica, Store store, PeerNetwork peers, Segments segments) {
+  public JournalDuties(
+      Replica replica, Store store, PeerNetwork peers, Segments segments, ExtentStorage extents) {
     this.replica = replica;
     this.segments = segments;
     this.applied = AppliedJournals.following(store);
     this.holder = new JournalHolder(segments, applied);
     this.service = new HolderService(holder, applied, replica);
-    this.recovery = new JournalRecovery(replica, peers, applied, service);
+    this.recovery =
+        new JournalRecovery(
+            replica, peers, applied, service, new NamedExtents(store, extents::sizes));
   }
 
   public HolderService service() {
@@ -54,7 +59,7 @@ public final class JournalDuties implements AutoCloseable {
 
   private void round() {
     if (replica.leadership().isSelf() && !applied.get().unclosed().isEmpty()) {
-      recovery.round(replica.clock().millis(), replica.voters());
+      recovery.round(replica.clock().millis(), replica.voters(), replica.featureLevel());
     }
     if (!segments.isIntact()) {
       repair();

@@ -16,6 +16,7 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -124,10 +125,16 @@ final class LayoutDuty implements AutoCloseable {
     }
   }
 
+  private long fenceLimit() {
+    try (ReadView view = store.view()) {
+      return Journals.fenceLimit(view);
+    }
+  }
+
   private void changeLayout(Coordinator.Observation seen)
       throws InterruptedException, ExecutionException, TimeoutException {
     for (int i = 0; i < COMMANDS_PER_ROUND && isStillLeader(); i++) {
-      LayoutCommand command = coordinator.next(layout(), seen);
+      LayoutCommand command = coordinator.next(layout(), seen, fenceLimit());
       if (command == null) {
         return;
       }

@@ -216,7 +216,8 @@ public final class Node implements AutoCloseable {
     SegmentFiles segments =
         closer.add(
             SegmentFiles.open(folder, identity.self().id(), () -> !disk.usage().isNearlyFull()));
-    JournalDuties journals = closer.add(new JournalDuties(replica, store, channels, segments));
+    JournalDuties journals =
+        closer.add(new JournalDuties(replica, store, channels, segments, extents));
     RecentActivity recent = new RecentActivity(identity.self().name(), InstantSource.system());
     if (options.isPeerPortOpen()) {
       LOG.warn(

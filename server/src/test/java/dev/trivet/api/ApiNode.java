@@ -115,7 +115,7 @@ public final class ApiNode implements AutoCloseable {
     RecentActivity recent = new RecentActivity(self.name(), InstantSource.system());
     local.follow(replica::featureLevel);
     segments = SegmentFiles.open(directory, self.id(), () -> !disk.usage().isNearlyFull());
-    journals = new JournalDuties(replica, store, channels, segments);
+    journals = new JournalDuties(replica, store, channels, segments, extents);
     extentService = new ExtentService(local);
     peerServer =
         PeerServer.start(

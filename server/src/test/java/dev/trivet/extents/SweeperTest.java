@@ -99,6 +99,27 @@ final class SweeperTest {
   }
 
   @Test
+  void anOrphanThatAnUnclosedJournalMayNameSurvivesAnOutage() throws Exception {
+    ExtentId tooOld = staged(began - 61 * MINUTE);
+    ExtentId named = staged(began - 45 * MINUTE);
+    propose(began, FeatureLevel.raiseTo(FeatureLevel.HIGHEST));
+    Command.Builder command = Command.newBuilder();
+    command.getCreateVolumeBuilder().setName("v");
+    propose(began, command.build());
+    command.clear().getOpenSessionBuilder().setVolume("v").setSessionId(1).setTtlMillis(MINUTE);
+    propose(began, command.build());
+    command.clear().getMutateVolumeBuilder().setSessionId(1).getCheckpointBuilder().setOpen(true);
+    command.getMutateVolumeBuilder().getVotersBuilder().addIds(1);
+    propose(began, command.build());
+
+    passTime(120 * MINUTE);
+    sweeper.sweepOrphans();
+
+    assertThat(local.isHere(tooOld)).isFalse();
+    assertThat(local.isHere(named)).isTrue();
+  }
+
+  @Test
   void garbageFromAfterABackupBeganStaysUntilItEnds() {
     ExtentId earlier = staged(began);
     ExtentId later = staged(began);

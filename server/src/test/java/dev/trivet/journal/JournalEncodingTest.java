@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The commands and rows of feature level 4 keep their bytes. */
+/** The commands and rows of journals keep their bytes. */
 final class JournalEncodingTest {
   @ParameterizedTest
   @CsvSource(
@@ -40,6 +40,10 @@ final class JournalEncodingTest {
         volume_id: 1 session_id: 2 epoch: 3 holders: 7 state: SEALED applied: 4
         updated_millis: 5 paused_until_millis: 6 is_forced: true addresses: "a"
         """,
+        JournalRecord.class);
+    assertBytes(
+        "5a080801100218032004",
+        "extent_terms { opened_millis: 1 max_upload_age_millis: 2 first_layout_epoch: 3 last_layout_epoch: 4 }",
         JournalRecord.class);
     assertBytes("5001", "is_ending: true", SessionRecord.class);
     assertBytes("ba030462022801", "mutate { journal { state: OPEN } }", Outcome.class);

@@ -85,6 +85,16 @@ final class JournalHolderTest {
   }
 
   @Test
+  void aCommittedGapIsAcceptedBeforeItIsAppliedAndIsNotTakenForTheEnd() throws IOException {
+    holder.append(request(1, 3, "c").setFollowsCommit(true).build());
+
+    restart();
+
+    assertThat(tail(1, 0)).isEqualTo(UNKNOWN);
+    assertThat(tail(1, 2)).isEqualTo(entries("c"));
+  }
+
+  @Test
   void recordsFoundAtTheStartDoNotCountAsSynced() throws IOException {
     append(1, 1, "a");
 

@@ -44,8 +44,8 @@ final class JournalMachine {
   /** The inode that {@link #openJournal} creates. */
   static final long FILE = 2;
 
-  private final Store store = new MemoryDisk().open();
-  private final StateMachine machine = new StateMachine(store, _ -> true);
+  final Store store = new MemoryDisk().open();
+  final StateMachine machine = new StateMachine(store, _ -> true);
   private long millis = 1_000;
   private long term;
 
@@ -126,7 +126,7 @@ final class JournalMachine {
   /** Replays and closes a sealed journal whose only holder has these entries after entry 1. */
   JournalReplay recover(JournalRecord opened, ByteString... entries) {
     JournalReplay replay =
-        new JournalReplay(command -> apply(Command.newBuilder().setJournal(command)));
+        new JournalReplay(command -> apply(Command.newBuilder().setJournal(command)), _ -> true);
     for (int step = 0; unclosed(opened) != null; step++) {
       JournalRecord journal = requireNonNull(unclosed(opened));
       assertThat(step).as("steps of the replay").isLessThan(20);

@@ -350,7 +350,8 @@ final class JournalRulesTest {
     machine.accept(Command.newBuilder().setUpdateVolume(update.setQuotaBytes(10_000)));
     machine.accept(seal(journal));
     JournalReplay replay =
-        new JournalReplay(command -> machine.apply(Command.newBuilder().setJournal(command)));
+        new JournalReplay(
+            command -> machine.apply(Command.newBuilder().setJournal(command)), _ -> true);
 
     assertThat(replay.step(journal, List.of(JournalTail.newBuilder().addEntries(large).build())))
         .isFalse();

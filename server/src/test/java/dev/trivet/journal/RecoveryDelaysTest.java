@@ -35,7 +35,8 @@ final class RecoveryDelaysTest {
               sizes.add(command.getReplay().getEntriesCount());
               delays.noteOutcome(command, rejected);
               return rejected;
-            });
+            },
+            _ -> true);
     JournalTail tail =
         JournalTail.newBuilder().addAllEntries(Collections.nCopies(4, ByteString.EMPTY)).build();
 

@@ -56,6 +56,23 @@ final class CoordinatorTest {
   }
 
   @Test
+  void movesBeginWhileTheFenceWaitsForAJournal() {
+    disks.put("d", DISK);
+
+    for (int minute = 0; minute < 20; minute++) {
+      Coordinator.Observation seen =
+          new Coordinator.Observation(views(), () -> SIZES, 0, minute * 60_000L, level);
+      LayoutCommand command = coordinator.next(machine.layout(), seen, /* fenceLimit= */ 0);
+      if (command != null) {
+        assertThat(command.hasFenceEpoch()).isFalse();
+        machine.accept(Command.newBuilder().setLayout(command).build());
+      }
+    }
+
+    assertThat(machine.layout().countStoredBy("d")).isEqualTo(192);
+  }
+
+  @Test
   void sharesFollowDiskSizesUpToOneCopyOfEverything() {
     disks.putAll(Map.of("d", 100 * DISK, "e", DISK / 2, "f", DISK / 2));
 

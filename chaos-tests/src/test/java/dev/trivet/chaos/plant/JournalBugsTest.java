@@ -35,6 +35,8 @@ final class JournalBugsTest {
   private static final String QUORUM = "dev.trivet.mount.journal.AppendQuorum";
   private static final String JOURNALS = "dev.trivet.state.journals.Journals";
   private static final String COMMANDS = "dev.trivet.state.volumes.JournalCommands";
+  private static final String SWEEPER = "dev.trivet.extents.Sweeper";
+  private static final String PAYLOAD = "dev.trivet.mount.journal.Payload";
   private static final ClassDesc STATE = ClassDesc.of(JournalRecord.State.class.getName());
 
   @Test
@@ -164,6 +166,50 @@ final class JournalBugsTest {
         call(JOURNALS, "open", "getLogIndex", code -> code.pop().loadConstant(Long.MAX_VALUE)));
   }
 
+  @Test
+  void anEarlySweepOfAnEntrysExtentIsFound() {
+    assertFound(
+        Scenario.LONG_OUTAGE,
+        Invariant.NAMED_EXTENT_IS_KEPT,
+        call(
+            SWEEPER,
+            "uploadsExpiredBefore",
+            "oldestOpeningMillis",
+            code -> code.pop().loadConstant(Long.MAX_VALUE)));
+  }
+
+  @Test
+  void anEntryWithAnExpiredUploadIsFound() {
+    assertFound(
+        Scenario.OLD_UPLOAD,
+        Invariant.NAMED_EXTENT_IS_KEPT,
+        call(
+            PAYLOAD,
+            "meetsTermsOf",
+            "getMaxUploadAgeMillis",
+            code -> code.pop().loadConstant(Long.MAX_VALUE)));
+  }
+
+  @Test
+  void aFenceThatIgnoresTheJournalIsFound() {
+    assertFound(
+        Scenario.FENCED_UPLOAD,
+        Invariant.NAMED_EXTENT_IS_KEPT,
+        instead(JOURNALS, "sealBefore", code -> code.iconst_0().ireturn()));
+  }
+
+  @Test
+  void anEntryWithAnUploadFromBeforeTheLayoutIsFound() {
+    assertFound(
+        Scenario.FENCED_UPLOAD,
+        Invariant.NAMED_EXTENT_IS_KEPT,
+        call(
+            PAYLOAD,
+            "meetsTermsOf",
+            "getLastLayoutEpoch",
+            code -> code.pop().loadConstant(Long.MAX_VALUE)));
+  }
+
   private static void assertFound(Scenario scenario, Invariant invariant, Edit... edits) {
     ClassLoader loader = new EditedClasses(List.of(edits));
 
@@ -208,13 +254,16 @@ final class JournalBugsTest {
     }
   }
 
-  /** Reloads the model and the journal's classes, and the state machine if it is edited. */
+  /**
+   * Reloads the model, the sweeper and the journal's classes, and the state machine if it is
+   * edited.
+   */
   private static final class EditedClasses extends ClassLoader {
     private static final String STATE_MACHINE = "dev.trivet.state.";
 
     private final List<Edit> edits;
     private final List<String> packages =
-        new ArrayList<>(List.of("dev.trivet.journal.", "dev.trivet.mount.journal."));
+        new ArrayList<>(List.of("dev.trivet.journal.", "dev.trivet.mount.journal.", SWEEPER));
 
     EditedClasses(List<Edit> edits) {
       super(JournalBugsTest.class.getClassLoader());

@@ -5,6 +5,8 @@ enum Event {
   /** Continues what another step began, such as a delivery. Not limited. */
   CONTINUE,
   WRITE,
+  /** A mount uploads the extent that its next entry names. */
+  UPLOAD,
   APPEND,
   CHECKPOINT,
   /** A leader begins a step of a replay. */
@@ -16,6 +18,13 @@ enum Event {
   /** Another process mounts the volume or resumes the session. */
   NEW_MOUNT,
   PASS_TIME,
+  /** Two hours pass, which is longer than an unreferenced extent is kept. */
+  OUTAGE,
+  /** A node unlinks the orphans that have expired. */
+  SWEEP,
+  /** A move begins, which raises the layout's epoch. */
+  MOVE,
+  FENCE,
   /** A node applies one more entry of the Raft log. */
   APPLY,
   TRIM,

@@ -1,6 +1,6 @@
 package dev.trivet.mount.journal;
 
-/** The seven invariants of ADR 6 in its order, and the two guarantees that follow from them. */
+/** The eight invariants of ADR 6 in its order, and the two guarantees that follow from them. */
 public enum Invariant {
   NUMBER_IDENTIFIES_CHANGE,
   ACKNOWLEDGED_IS_SYNCED,
@@ -9,6 +9,7 @@ public enum Invariant {
   LOSS_IS_NOT_END,
   ONLY_APPLIED_IS_DISCARDED,
   OTHERS_WAIT_FOR_CLOSE,
+  NAMED_EXTENT_IS_KEPT,
   NO_FSYNC_IS_LOST,
   QUORUM_MAKES_PROGRESS;
 

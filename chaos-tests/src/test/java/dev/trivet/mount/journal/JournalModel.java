@@ -21,6 +21,7 @@ final class JournalModel {
   final List<ModelMount> mounts = new ArrayList<>();
   final ModelNetwork network = new ModelNetwork();
   final ModelChecks checks = new ModelChecks(this);
+  final ModelExtents extents = new ModelExtents(this);
   final ModelMembers members;
 
   private final List<ModelNode> nodes = new ArrayList<>();
@@ -68,7 +69,7 @@ final class JournalModel {
     return commit(command, 0);
   }
 
-  private Outcome commit(Command command, long elapsedMillis) {
+  Outcome commit(Command command, long elapsedMillis) {
     LogState.Result result = head().apply(command, elapsedMillis);
     if (result.state().hash != head().hash) {
       log.add(result.state());
@@ -93,12 +94,14 @@ final class JournalModel {
     for (ModelNode node : nodes) {
       if (!node.isGone) {
         node.addSteps(steps);
+        extents.addSweep(steps, node);
         if (node.id != leaders.getLast().node.id) {
           steps.add(new Step(Event.ELECT, node.name, "is elected", () -> elect(node)));
         }
       }
     }
     members.addSteps(steps);
+    extents.addSteps(steps);
     addVolumeSteps(steps);
     addSessionSteps(steps);
     return steps;
@@ -219,6 +222,7 @@ final class JournalModel {
     log.forEach(each -> state.add(each.hash));
     network.describe(state);
     members.describe(state);
+    extents.describe(state);
     mounts.forEach(mount -> mount.describe(state));
     nodes.forEach(node -> node.describe(state));
     leaders.forEach(leader -> leader.describe(state));

@@ -15,11 +15,13 @@ import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +39,7 @@ final class LogState {
   final long hash;
   private final Store store;
   private final MemoryDisk.Content rows;
-  private final long millis;
+  final long millis;
   private final Map<Input, Result> results = new HashMap<>();
   private final Map<String, String> contents = new HashMap<>();
 
@@ -92,12 +94,18 @@ final class LogState {
     return new Result(copy.stateHash() == hash ? this : new LogState(disk, copy, now), outcome);
   }
 
+  <T> T read(Function<Rows, T> query) {
+    try (ReadView view = store.view()) {
+      return query.apply(view);
+    }
+  }
+
   /** The journal, unless it is closed. */
   @Nullable JournalRecord unclosed() {
     return journals.unclosed().isEmpty() ? null : journals.unclosed().values().iterator().next();
   }
 
-  /** The file's content in a volume or snapshot. */
+  /** The file's content in a volume or snapshot. Each byte of an extent equals its offset. */
   String content(String volume) {
     return contents.computeIfAbsent(volume, _ -> content(volume, ModelCommands.FILE));
   }
@@ -109,7 +117,11 @@ final class LogState {
       for (Slice slice :
           VolumeQueries.slices(
               files.rows(), files.id(), inode, 0, Long.MAX_VALUE, Integer.MAX_VALUE)) {
-        slice.getInline().copyTo(bytes, (int) slice.getOffset());
+        if (slice.hasExtent()) {
+          bytes[(int) slice.getOffset()] = (byte) slice.getExtent().getOffset();
+        } else {
+          slice.getInline().copyTo(bytes, (int) slice.getOffset());
+        }
       }
     }
     return new String(bytes, ISO_8859_1);

@@ -41,6 +41,7 @@ final class ModelChecks {
 
   /** The file must consist of a prefix of each mount's entries, in the order of the mounts. */
   void checkState() {
+    model.extents.check();
     JournalRecord journal = model.head().unclosed();
     String rest = model.head().content(ModelCommands.VOLUME);
     for (ModelMount mount : model.mounts) {

@@ -90,7 +90,9 @@ final class ModelLeader {
   }
 
   private void act(JournalRecord sealed) {
-    var _ = new JournalReplay(command -> propose(command, sealed)).step(sealed, tails.values());
+    var _ =
+        new JournalReplay(command -> propose(command, sealed), model.extents::areStored)
+            .step(sealed, tails.values());
     journal = null;
     asked.clear();
     tails.clear();

@@ -1,23 +1,27 @@
 package dev.trivet.mount.journal;
 
-import com.google.protobuf.ByteString;
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
-import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
+import dev.trivet.state.entry.ExtentId;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A process with the real {@link AppendQuorum} and {@link Checkpoints}. Each entry appends a letter
- * of its own to the file, so the content shows any entry that is missing, repeated or out of order.
- * A mount that crashes simply takes no further step.
+ * A process with the real {@link Appends}, {@link AppendQuorum} and {@link Checkpoints}. Each entry
+ * appends a letter of its own to the file, so the content shows any entry that is missing, repeated
+ * or out of order. A mount that crashes simply takes no further step.
  */
 final class ModelMount {
   final String name;
@@ -41,6 +45,9 @@ final class ModelMount {
   /** By holder, the append whose response is awaited. */
   private final Map<Long, String> inFlight = new TreeMap<>();
 
+  /** The extent for the next entry; null if that is inline. */
+  private @Nullable WriteExtentResponse upload;
+
   private int committed;
 
   /** The last entry of the checkpoint in progress; 0 if there is none. */
@@ -59,6 +66,10 @@ final class ModelMount {
 
   void addSteps(List<Step> steps) {
     steps.add(new Step(Event.WRITE, name, "writes", this::write));
+    if (upload == null) {
+      steps.add(
+          new Step(Event.UPLOAD, name, "uploads an extent", () -> upload = model.extents.upload()));
+    }
     if (!isDrained()) {
       steps.add(new Step(Event.CHECKPOINT, name, "sends a checkpoint", this::checkpoint));
     }
@@ -66,8 +77,7 @@ final class ModelMount {
       String node = model.node(holder).name;
       if (inFlight.containsKey(holder)) {
         steps.add(new Step(Event.TIMEOUT, node, "does not respond in time", () -> fail(holder)));
-      } else if (journal.getState() == JournalRecord.State.OPEN
-          && quorum.position(holder, journal.getApplied()) < entries.size()) {
+      } else if (journal.getState() == JournalRecord.State.OPEN && !unsent(holder).isEmpty()) {
         steps.add(new Step(Event.APPEND, node, "is sent an append", () -> append(holder)));
       }
     }
@@ -75,14 +85,17 @@ final class ModelMount {
 
   void write() {
     char letter = model.nextLetter();
-    Slice.Builder slice =
-        Slice.newBuilder().setLength(1).setInline(ByteString.copyFromUtf8(String.valueOf(letter)));
-    Write.Builder write =
-        Write.newBuilder().setInode(ModelCommands.FILE).setAppend(true).addSlices(slice);
+    Payload payload =
+        new Payload(List.of(new FileRange(0, ByteBuffer.wrap(new byte[] {(byte) letter}))));
+    if (upload != null) {
+      payload.setExtent(upload, letter);
+      upload = null;
+    }
+    Write.Builder write = Write.newBuilder().setInode(ModelCommands.FILE).setAppend(true);
     JournalEntry entry =
         new JournalEntry(
             List.of(Operation.newBuilder().setWrite(write).build()),
-            null,
+            payload,
             JournalEntry.Listener.NONE,
             null);
     entries.add(entry);
@@ -90,24 +103,32 @@ final class ModelMount {
     written.append(letter);
   }
 
+  private List<JournalEntry> unsent(long holder) {
+    int after = (int) quorum.position(holder, journal.getApplied());
+    return Appends.replicable(journal, entries.subList(after, entries.size()));
+  }
+
   private void append(long holder) {
     int after = (int) quorum.position(holder, journal.getApplied());
-    int last = entries.size();
+    JournalAppend request = Appends.of(journal, after, unsent(holder));
+    int last = after + request.getEntriesCount();
     long epoch = journal.getEpoch();
-    JournalAppend.Builder request =
-        JournalAppend.newBuilder()
-            .setVolumeId(journal.getVolumeId())
-            .setSessionId(journal.getSessionId())
-            .setEpoch(epoch)
-            .setFirst(after + 1L);
-    entries.subList(after, last).forEach(entry -> request.addEntries(entry.encode()));
+    model.extents.noteSent(request);
     String append =
-        "append " + (after + 1) + "-" + last + " of epoch " + epoch + " to node " + holder;
+        "append "
+            + (after + 1)
+            + "-"
+            + last
+            + " of epoch "
+            + epoch
+            + " to node "
+            + holder
+            + (request.getFollowsCommit() ? ", after a commit" : "");
     inFlight.put(holder, append);
     model.network.send(
         append,
         () -> {
-          if (model.node(holder).append(request.build())) {
+          if (model.node(holder).append(request)) {
             respond(
                 holder, append, "the acknowledgement of ", () -> acknowledge(holder, epoch, last));
           } else {
@@ -142,9 +163,9 @@ final class ModelMount {
       committing = entries.size();
     }
     target.rewind();
+    MergedEntries command = new MergedEntries(entries.subList(committed, committing));
     try {
-      if (checkpoints.commit(
-              new MergedEntries(entries.subList(committed, committing)).operations(), 0, committing)
+      if (checkpoints.commit(command.operations(), command.uploadBeganMillis(), committing)
           != null) {
         committed = committing;
       }
@@ -153,9 +174,13 @@ final class ModelMount {
     } catch (ModelTarget.Waiting _) {
       return;
     } catch (TrivetException e) {
-      Invariant.QUORUM_MAKES_PROGRESS.require(
-          e.code() == ErrorCode.SESSION_EXPIRED, "a checkpoint is rejected: " + e.getMessage());
-      hasEnded = true;
+      if (e.code() == ErrorCode.UPLOAD_EXPIRED) {
+        command.entries().forEach(entry -> requireNonNull(entry.payload).replaceExtent(target));
+      } else {
+        Invariant.QUORUM_MAKES_PROGRESS.require(
+            e.code() == ErrorCode.SESSION_EXPIRED, "a checkpoint is rejected: " + e.getMessage());
+        hasEnded = true;
+      }
     }
     committing = 0;
     target.finish();
@@ -180,7 +205,12 @@ final class ModelMount {
         inFlight,
         journal.getEpoch(),
         journal.getState(),
-        journal.getApplied());
+        journal.getApplied(),
+        journal.getExtentTerms().getLastLayoutEpoch(),
+        upload == null ? "inline" : ExtentId.of(upload.getExtent().getId()));
+    for (JournalEntry entry : entries) {
+      Collections.addAll(state, entry.encode().hashCode(), entry.inlineBytes());
+    }
     quorum.holders().forEach(holder -> state.add(quorum.position(holder, 0)));
     target.describe(state);
   }

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -154,10 +155,20 @@ final class ModelNode {
     Invariant.TAIL_FOLLOWS_SEAL.require(
         !reported.contains(epoch), "an append is acknowledged after the tail was reported");
     Invariant.ACKNOWLEDGED_IS_SYNCED.require(
-        hasSynced(requireNonNull(view().unclosed()), last),
-        "an acknowledged entry is neither synced nor applied");
+        hasSynced(lastCommitted(epoch), last),
+        "an acknowledged entry is neither synced nor committed");
     acknowledged.merge(epoch, last, Math::max);
     return true;
+  }
+
+  /** An epoch's newest row in the log, which this node may not have applied. */
+  private JournalRecord lastCommitted(long epoch) {
+    long volumeId = requireNonNull(view().unclosed()).getVolumeId();
+    return log.reversed().stream()
+        .map(state -> state.journals.find(volumeId, epoch))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElseThrow();
   }
 
   /** Empty if the holder fails, as the leader takes it. */

@@ -67,6 +67,7 @@ final class ModelTarget implements CheckpointTarget {
               .setSessionId(session)
               .setSequence(sequence + 1)
               .addAllOperations(operations)
+              .setUploadBeganMillis(uploadBeganMillis)
               .setCheckpoint(checkpoint)
               .setVoters(model.members.oldestView())
               .build());

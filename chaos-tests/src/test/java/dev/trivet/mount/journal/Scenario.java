@@ -11,13 +11,18 @@ import static dev.trivet.mount.journal.Event.DUPLICATE;
 import static dev.trivet.mount.journal.Event.ELECT;
 import static dev.trivet.mount.journal.Event.END_SESSION;
 import static dev.trivet.mount.journal.Event.FAIL_SYNC;
+import static dev.trivet.mount.journal.Event.FENCE;
 import static dev.trivet.mount.journal.Event.LOSE_DATA;
+import static dev.trivet.mount.journal.Event.MOVE;
 import static dev.trivet.mount.journal.Event.NEW_MOUNT;
+import static dev.trivet.mount.journal.Event.OUTAGE;
 import static dev.trivet.mount.journal.Event.PASS_TIME;
 import static dev.trivet.mount.journal.Event.RECOVER;
 import static dev.trivet.mount.journal.Event.SEAL;
+import static dev.trivet.mount.journal.Event.SWEEP;
 import static dev.trivet.mount.journal.Event.TIMEOUT;
 import static dev.trivet.mount.journal.Event.TRIM;
+import static dev.trivet.mount.journal.Event.UPLOAD;
 import static dev.trivet.mount.journal.Event.VOLUME_COMMAND;
 import static dev.trivet.mount.journal.Event.WRITE;
 
@@ -40,7 +45,10 @@ public enum Scenario implements Runnable {
   LATE_COMMAND(1, WRITE, APPEND, SEAL, RECOVER, RECOVER, CHECKPOINT, DUPLICATE),
   SNAPSHOT(1, APPEND, VOLUME_COMMAND, VOLUME_COMMAND, RECOVER, RECOVER, CHECKPOINT, END_SESSION),
   TAKEOVER(1, APPEND, END_SESSION, RECOVER, RECOVER, NEW_MOUNT, CHECKPOINT, CHECKPOINT),
-  MEMBERSHIP(2, CHANGE_MEMBERS, CHANGE_MEMBERS, RECOVER, PASS_TIME, CHECKPOINT);
+  MEMBERSHIP(2, CHANGE_MEMBERS, CHANGE_MEMBERS, RECOVER, PASS_TIME, CHECKPOINT),
+  LONG_OUTAGE(2, UPLOAD, WRITE, APPEND, APPEND, OUTAGE, SWEEP),
+  OLD_UPLOAD(1, UPLOAD, OUTAGE, SEAL, RECOVER, CHECKPOINT, WRITE, APPEND, SWEEP),
+  FENCED_UPLOAD(1, UPLOAD, MOVE, FENCE, FENCE, RECOVER, CHECKPOINT, WRITE, APPEND);
 
   final int voters;
   final ImmutableList<Event> events;

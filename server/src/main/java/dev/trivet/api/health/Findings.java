@@ -206,7 +206,7 @@ final class Findings {
   static Finding ofBlockedJournal(String volume) {
     return critical(
         Kind.JOURNAL_BLOCKED,
-        "The journal of %s cannot be closed, which blocks that volume, backups and membership changes"
+        "The journal of %s cannot be closed, which blocks that volume, moves, backups and membership changes"
             .formatted(volume.isEmpty() ? "a volume" : "volume " + volume),
         ("start every node that still has its data, and raise the volume's quota if it is full;"
                 + " if that does not help, run 'trivet %s' as root")

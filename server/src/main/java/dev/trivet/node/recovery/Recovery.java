@@ -174,7 +174,10 @@ public final class Recovery implements AutoCloseable {
       OfflineLog.Replay replay = log.replayInto(state);
       describe(replay);
       warnOfJournals(store);
-      conclude(store, OfflineReplay.closeAll(state, replay.last(), segments), revisionBump);
+      LogPosition last =
+          OfflineReplay.closeAll(
+              state, replay.last(), segments, former.self().name(), extents::isHere);
+      conclude(store, last, revisionBump);
       findMissing(store, extents);
       new OfflineLog(staged, next.clusterId()).startFrom(store);
     }

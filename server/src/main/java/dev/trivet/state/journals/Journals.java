@@ -3,6 +3,7 @@ package dev.trivet.state.journals;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.journal.ExtentTerms;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.journal.JournalRecord.State;
 import dev.trivet.proto.journal.JournalVoters;
@@ -17,6 +18,7 @@ import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,12 +67,64 @@ public final class Journals {
   }
 
   /**
+   * The log time at which the oldest journal that may name extents was opened, or else the far
+   * future.
+   */
+  public static long oldestOpeningMillis(Rows rows) {
+    return withExtents(rows)
+        .mapToLong(journal -> journal.getExtentTerms().getOpenedMillis())
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * The highest epoch of the layout whose fence need not wait for a journal that is already sealed.
+   */
+  public static long fenceLimit(Rows rows) {
+    return withExtents(rows)
+        .filter(journal -> journal.getState() == State.SEALED)
+        .mapToLong(journal -> journal.getExtentTerms().getFirstLayoutEpoch())
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Seals the journals that may name extents from before an epoch of the layout.
+   *
+   * @return whether there are any
+   */
+  public static boolean sealBefore(EntryContext context, long layoutEpoch) {
+    List<JournalRecord> older =
+        withExtents(context.rows())
+            .filter(journal -> journal.getExtentTerms().getFirstLayoutEpoch() < layoutEpoch)
+            .toList();
+    older.forEach(journal -> seal(context, journal.toBuilder()));
+    return !older.isEmpty();
+  }
+
+  private static Stream<JournalRecord> withExtents(Rows rows) {
+    return unclosed(rows).stream().filter(JournalRecord::hasExtentTerms);
+  }
+
+  /** The log time at which the age of a checkpoint's uploads is measured. */
+  public static long uploadCheckMillis(@Nullable JournalRecord journal, long nowMillis) {
+    return journal != null && journal.hasExtentTerms() && journal.getState() != State.CLOSED
+        ? journal.getExtentTerms().getOpenedMillis()
+        : nowMillis;
+  }
+
+  /**
    * Starts an epoch.
    *
+   * @param terms null if its entries must not name extents
    * @return null if the volume must not get a new journal now
    */
   public static @Nullable JournalRecord open(
-      EntryContext context, SessionRecord session, JournalVoters voters, long applied) {
+      EntryContext context,
+      SessionRecord session,
+      JournalVoters voters,
+      long applied,
+      @Nullable ExtentTerms terms) {
     JournalRecord previous = find(context.rows(), session.getVolumeId());
     long now = context.timeMillis();
     if ((previous != null
@@ -82,8 +136,7 @@ public final class Journals {
       return null;
     }
     context.rows().delete(Table.JOURNAL, key(CLOSED, session.getVolumeId()));
-    return write(
-        context,
+    JournalRecord.Builder journal =
         JournalRecord.newBuilder()
             .setVolumeId(session.getVolumeId())
             .setSessionId(session.getSessionId())
@@ -92,7 +145,8 @@ public final class Journals {
             .addAllAddresses(voters.getAddressesList())
             .setState(State.OPEN)
             .setApplied(applied)
-            .setUpdatedMillis(now));
+            .setUpdatedMillis(now);
+    return write(context, terms == null ? journal : journal.setExtentTerms(terms));
   }
 
   /**

@@ -50,6 +50,12 @@ public record Layout(LayoutRecord head, List<Partition> partitions) {
     return LayoutRows.head(rows) != null;
   }
 
+  /** The current epoch; 0 if there is no layout. Reads one row. */
+  public static long epochIn(Rows rows) {
+    LayoutRecord head = LayoutRows.head(rows);
+    return head == null ? 0 : head.getEpoch();
+  }
+
   /** Reads one partition; null if there is no layout. */
   public static @Nullable Partition partitionIn(Rows rows, int number) {
     return LayoutRows.partition(rows, number);

@@ -16,6 +16,7 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.journals.Journals;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -194,7 +195,14 @@ public final class LayoutCommands {
     }
   }
 
+  /**
+   * A fence must not reject what was fsynced, so the leader repeats it once older journals are
+   * closed.
+   */
   private void fence(long epoch) {
+    if (Journals.sealBefore(context, Math.min(epoch, head.getEpoch()))) {
+      return;
+    }
     for (int number = 0; number < Layout.PARTITIONS; number++) {
       Partition partition = partition(number);
       if (!partition.isFenced() && partition.epoch() <= epoch) {

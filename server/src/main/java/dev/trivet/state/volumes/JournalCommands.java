@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.journal.ExtentTerms;
 import dev.trivet.proto.journal.JournalCheckpoint;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalPosition;
@@ -10,8 +11,11 @@ import dev.trivet.proto.journal.SealJournal;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.layout.Layout;
+import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.volumes.sharing.MountTable;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -72,21 +76,58 @@ public final class JournalCommands {
     if (checkpoint.getAfter() < 0 || checkpoint.getLast() < checkpoint.getAfter()) {
       return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a checkpoint ends before it starts");
     }
-    Outcome outcome = Mutations.apply(context, session, mounts, command);
+    long uploadAgeMillis =
+        Journals.uploadCheckMillis(journal, context.timeMillis()) - command.getUploadBeganMillis();
+    Outcome outcome = Mutations.apply(context, session, mounts, command, uploadAgeMillis);
     if (outcome.hasRefusal()) {
       return outcome;
     }
     if (journal != null) {
       outcome =
           with(
-              Journals.advance(context, journal, checkpoint.getLast(), checkpoint.getOpen()),
+              Journals.advance(
+                  context,
+                  withLayoutEpoch(context, journal),
+                  checkpoint.getLast(),
+                  checkpoint.getOpen()),
               outcome);
     }
     if (checkpoint.getOpen() && (mounts == null || mounts.isAlone(session.getSessionId()))) {
       outcome =
-          with(Journals.open(context, session, command.getVoters(), checkpoint.getLast()), outcome);
+          with(
+              Journals.open(
+                  context,
+                  session,
+                  command.getVoters(),
+                  checkpoint.getLast(),
+                  extentTerms(context)),
+              outcome);
     }
     return outcome;
+  }
+
+  /** For a journal that is opened now. */
+  private static @Nullable ExtentTerms extentTerms(EntryContext context) {
+    if (FeatureLevel.in(context.rows()) < FeatureLevel.LARGE_DATA) {
+      return null;
+    }
+    long layoutEpoch = Layout.epochIn(context.rows());
+    return ExtentTerms.newBuilder()
+        .setOpenedMillis(context.timeMillis())
+        .setMaxUploadAgeMillis(ObjectCommands.MAX_UPLOAD_AGE_MILLIS)
+        .setFirstLayoutEpoch(layoutEpoch)
+        .setLastLayoutEpoch(layoutEpoch)
+        .build();
+  }
+
+  /** Lets the mount tell the ids of new epochs from the random ids that predate the layout. */
+  private static JournalRecord withLayoutEpoch(EntryContext context, JournalRecord journal) {
+    if (!journal.hasExtentTerms()) {
+      return journal;
+    }
+    JournalRecord.Builder changed = journal.toBuilder();
+    changed.getExtentTermsBuilder().setLastLayoutEpoch(Layout.epochIn(context.rows()));
+    return changed.build();
   }
 
   private static Outcome with(@Nullable JournalRecord journal, Outcome outcome) {
@@ -116,13 +157,14 @@ public final class JournalCommands {
         .getEntriesList()
         .forEach(entry -> operations.addAllOperations(entry.getOperationsList()));
     MutateVolume mutation = operations.build();
-    if (Mutations.namesExtents(mutation)) {
+    if (!journal.hasExtentTerms() && Mutations.namesExtents(mutation)) {
       return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a journal entry names an extent");
     }
     SessionRecord session = sessionOf(context, journal);
     MountTable mounts =
         session.getIsShared() ? new MountTable(context, session.getVolumeId()) : null;
-    Outcome outcome = Mutations.apply(context, session, mounts, mutation);
+    // The mount has checked the uploads against the terms, and the leader has found their files.
+    Outcome outcome = Mutations.apply(context, session, mounts, mutation, /* uploadAgeMillis= */ 0);
     if (outcome.hasRefusal()) {
       return outcome;
     }

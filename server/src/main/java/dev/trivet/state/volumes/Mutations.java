@@ -143,12 +143,14 @@ public final class Mutations {
 
   /**
    * @param mounts null unless the session is shared
+   * @param uploadAgeMillis of the oldest extent that the command names
    */
   static Outcome apply(
       EntryContext context,
       SessionRecord session,
       @Nullable MountTable mounts,
-      MutateVolume command) {
+      MutateVolume command,
+      long uploadAgeMillis) {
     if (command.getOperationsCount() > MAX_OPERATIONS) {
       return EntryContext.refuse(
           ErrorCode.INVALID_ARGUMENT,
@@ -157,7 +159,7 @@ public final class Mutations {
               + " operations, got "
               + command.getOperationsCount());
     }
-    Outcome tooOld = refuseOldUpload(context, command);
+    Outcome tooOld = refuseOldUpload(command, uploadAgeMillis);
     if (tooOld != null) {
       return tooOld;
     }
@@ -224,8 +226,7 @@ public final class Mutations {
     };
   }
 
-  private static @Nullable Outcome refuseOldUpload(EntryContext context, MutateVolume command) {
-    long ageMillis = context.timeMillis() - command.getUploadBeganMillis();
+  private static @Nullable Outcome refuseOldUpload(MutateVolume command, long ageMillis) {
     if (ageMillis <= ObjectCommands.MAX_UPLOAD_AGE_MILLIS || !namesExtents(command)) {
       return null;
     }

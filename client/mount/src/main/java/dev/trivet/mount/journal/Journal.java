@@ -66,8 +66,8 @@ public final class Journal implements AutoCloseable {
   private long smallBytes;
   private long unsentSmallBytes;
 
-  /** The last entry that only a commit can make durable. */
-  private long unreplicableSequence;
+  /** The last entry that is sent after the linger time even while fsyncs are replicated. */
+  private long promptSequence;
 
   private volatile long lastSequence;
   private volatile long committedSequence;
@@ -81,7 +81,7 @@ public final class Journal implements AutoCloseable {
   private boolean isClosed;
 
   private Journal(Duration linger, @Nullable FrameClient frames) {
-    this.replicator = frames == null ? null : new JournalReplicator(frames, this::replicableAfter);
+    this.replicator = frames == null ? null : new JournalReplicator(frames, this::entriesAfter);
     this.lingerNanos = linger.toNanos();
   }
 
@@ -154,10 +154,10 @@ public final class Journal implements AutoCloseable {
       share.set(uncommitted.size());
       smallBytes += entry.smallBytes();
       unsentSmallBytes += entry.smallBytes();
-      if (!entry.isReplicable()) {
-        unreplicableSequence = entry.sequence;
+      if (!entry.mayAwaitCheckpoint()) {
+        promptSequence = entry.sequence;
       }
-      if (unsent.size() == 1 || !entry.isReplicable() || isWorthSending()) {
+      if (unsent.size() == 1 || !entry.mayAwaitCheckpoint() || isWorthSending()) {
         hasWork.signal();
       }
     }
@@ -214,8 +214,8 @@ public final class Journal implements AutoCloseable {
     return replicator != null && replicator.isWorking();
   }
 
-  /** The entries that directly follow one, as far as they are replicable; none during a stall. */
-  List<JournalEntry> replicableAfter(long sequence) {
+  /** The entries that directly follow one; none during a stall. */
+  List<JournalEntry> entriesAfter(long sequence) {
     List<JournalEntry> found = new ArrayList<>();
     lock.lock();
     try {
@@ -224,11 +224,7 @@ public final class Journal implements AutoCloseable {
           if (entry.sequence <= sequence) {
             break;
           }
-          if (entry.isReplicable()) {
-            found.add(entry);
-          } else {
-            found.clear();
-          }
+          found.add(entry);
         }
       }
       return found.reversed();
@@ -329,7 +325,7 @@ public final class Journal implements AutoCloseable {
   private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
-    if (!isReplicating() || unreplicableSequence >= unsent.getFirst().sequence) {
+    if (!isReplicating() || promptSequence >= unsent.getFirst().sequence) {
       return lingerNanos - age;
     }
     return Math.max(

@@ -5,6 +5,7 @@ import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.journal.JournalOperations;
+import dev.trivet.proto.journal.JournalRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +38,9 @@ public final class JournalEntry {
   /** Null for an accepted entry. If it is done before the entry is sent, the entry is skipped. */
   final @Nullable CompletableFuture<OperationResult> decision;
 
+  /** What holders get, so that all have the same entry even if the payload is uploaded again. */
+  private final @Nullable Payload original;
+
   // Set when the entry is appended.
   long sequence;
   long appendedNanos;
@@ -48,6 +52,7 @@ public final class JournalEntry {
       @Nullable CompletableFuture<OperationResult> decision) {
     this.operations = List.copyOf(operations);
     this.payload = payload;
+    this.original = payload == null ? null : payload.snapshot();
     this.listener = listener;
     this.decision = decision;
   }
@@ -80,8 +85,13 @@ public final class JournalEntry {
     return payload == null ? 0 : payload.rangeCount();
   }
 
-  /** Whether holders may store it: it needs neither the cluster's decision nor an extent. */
-  boolean isReplicable() {
+  /** Whether the holders of a journal may store it. */
+  boolean isReplicable(JournalRecord journal) {
+    return decision == null && (original == null || original.meetsTermsOf(journal));
+  }
+
+  /** Whether its commit may be put off: no caller needs a decision, and it holds little memory. */
+  boolean mayAwaitCheckpoint() {
     return decision == null && (payload == null || payload.inlineBytes() > 0);
   }
 
@@ -108,7 +118,7 @@ public final class JournalEntry {
   /** As holders store it. */
   ByteString encode() {
     return JournalOperations.newBuilder()
-        .addAllOperations(operationsWith(payload, 0))
+        .addAllOperations(operationsWith(original, 0))
         .build()
         .toByteString();
   }

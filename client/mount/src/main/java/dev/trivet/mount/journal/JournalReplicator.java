@@ -1,8 +1,5 @@
 package dev.trivet.mount.journal;
 
-import static com.google.common.base.Preconditions.checkState;
-
-import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
@@ -45,7 +42,6 @@ final class JournalReplicator {
    */
   private static final Semaphore MOUNTS = new Semaphore(Budget.heapPart(8 << 20, 64));
 
-  private static final int APPEND_BYTES = 120 << 10;
   private static final Executor IN_A_SECOND =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
@@ -70,8 +66,7 @@ final class JournalReplicator {
   private AppendQuorum quorum = new AppendQuorum(journal);
 
   /**
-   * @param entriesAfter the uncommitted entries that follow one directly, as far as they are
-   *     replicable
+   * @param entriesAfter the uncommitted entries that follow one directly
    */
   JournalReplicator(FrameClient frames, LongFunction<List<JournalEntry>> entriesAfter) {
     this.links = new HolderLinks(frames);
@@ -196,31 +191,13 @@ final class JournalReplicator {
 
   /** Null if an entry up to the needed one can only be committed through Raft. */
   private @Nullable Append encode(JournalRecord current, long after, long needed) {
-    List<JournalEntry> entries = entriesAfter.apply(after);
+    List<JournalEntry> entries = Appends.replicable(current, entriesAfter.apply(after));
     if (after + entries.size() < needed) {
       return null;
     }
-    JournalAppend.Builder append =
-        JournalAppend.newBuilder()
-            .setVolumeId(current.getVolumeId())
-            .setSessionId(current.getSessionId())
-            .setEpoch(current.getEpoch())
-            .setFirst(after + 1);
-    long bytes = 0;
-    for (JournalEntry entry : entries) {
-      if (bytes > 0 && bytes + entry.inlineBytes() > APPEND_BYTES) {
-        break;
-      }
-      checkState(
-          entry.sequence == after + 1 + append.getEntriesCount(),
-          "entry %s is sent under another number",
-          entry.sequence);
-      ByteString encoded = entry.encode();
-      append.addEntries(encoded);
-      bytes += encoded.size();
-    }
+    JournalAppend append = Appends.of(current, after, entries);
     return new Append(
-        after, after + append.getEntriesCount(), ByteBuffer.wrap(append.build().toByteArray()));
+        after, after + append.getEntriesCount(), ByteBuffer.wrap(append.toByteArray()));
   }
 
   private void countSync() {

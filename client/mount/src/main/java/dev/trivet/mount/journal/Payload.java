@@ -5,6 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
+import dev.trivet.proto.journal.ExtentTerms;
+import dev.trivet.proto.journal.JournalRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +22,9 @@ public final class Payload {
 
   /** The cluster's limit for one inline slice. */
   private static final int SLICE_BYTES = 64 * 1024;
+
+  /** The layout's epoch is in bytes 3 to 7 of an extent's id. */
+  private static final long LAYOUT_EPOCH_BITS = (1L << 40) - 1;
 
   private record Location(WriteExtentResponse upload, long offset) {}
 
@@ -62,6 +67,34 @@ public final class Payload {
 
   void setExtent(WriteExtentResponse upload, long offset) {
     location = new Location(upload, offset);
+  }
+
+  /** This payload as it is now, whatever {@link #replaceExtent} does later. */
+  Payload snapshot() {
+    if (location == null) {
+      return this;
+    }
+    Payload copy = new Payload(ranges);
+    copy.location = location;
+    return copy;
+  }
+
+  /**
+   * Whether it is inline, or the cluster keeps and accepts its extent until the journal is closed.
+   */
+  boolean meetsTermsOf(JournalRecord journal) {
+    Location stored = location;
+    if (stored == null) {
+      return true;
+    }
+    ExtentTerms terms = journal.getExtentTerms();
+    long ageMillis = terms.getOpenedMillis() - stored.upload().getUploadBeganMillis();
+    long epoch =
+        stored.upload().getExtent().getId().asReadOnlyByteBuffer().getLong() & LAYOUT_EPOCH_BITS;
+    return journal.hasExtentTerms()
+        && ageMillis <= terms.getMaxUploadAgeMillis()
+        && (terms.getFirstLayoutEpoch() == 0
+            || (terms.getFirstLayoutEpoch() <= epoch && epoch <= terms.getLastLayoutEpoch()));
   }
 
   /** Recovers from an expired upload. May block. */
