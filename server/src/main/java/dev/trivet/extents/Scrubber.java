@@ -11,10 +11,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +50,9 @@ public final class Scrubber implements AutoCloseable {
   private static final long MAX_HEALING_SECONDS = 600;
   private static final long CLOSE_SECONDS = 5;
   private static final int PAGE = 10_000;
+
+  /** Fewer than the operations that {@link Disk} admits, so that clients' reads find room. */
+  private static final int READERS = 6;
 
   /** Shorter rests are added up, because a sleep takes far longer than a small extent is worth. */
   private static final long MIN_REST_NANOS = 1_000_000;
@@ -224,6 +233,13 @@ public final class Scrubber implements AutoCloseable {
    * @return its size; empty if there is no intact copy, or the thread was interrupted
    */
   public OptionalLong verify(ExtentId id, long bytesPerSecond) {
+    return verify(id, bytesPerSecond, new ReentrantLock());
+  }
+
+  /**
+   * @param resting the readers that share this lock rest one at a time, and so share the rate
+   */
+  private OptionalLong verify(ExtentId id, long bytesPerSecond, Lock resting) {
     if (!local.isHere(id)) {
       local.noteSought(id);
       return OptionalLong.empty();
@@ -232,7 +248,7 @@ public final class Scrubber implements AutoCloseable {
       return local.read(
           id,
           reader -> {
-            reader.read(0, reader.size(), bytes -> rest(bytes.size(), bytesPerSecond));
+            reader.read(0, reader.size(), bytes -> rest(bytes.size(), bytesPerSecond, resting));
             return OptionalLong.of(reader.size());
           });
     } catch (TrivetException e) {
@@ -243,13 +259,52 @@ public final class Scrubber implements AutoCloseable {
     }
   }
 
+  /**
+   * Verifies several extents at once, because each small file waits for the disk. The rate is that
+   * of all together. Thread-safe.
+   *
+   * @param results gets the result of {@link #verify} for each, in order and on the calling thread
+   */
+  public void verifyAll(
+      List<ExtentId> ids, long bytesPerSecond, BiConsumer<ExtentId, OptionalLong> results)
+      throws InterruptedException {
+    Lock resting = new ReentrantLock();
+    try (ExecutorService readers =
+        Executors.newFixedThreadPool(
+            READERS, Thread.ofPlatform().name("scrub-reader").daemon().factory())) {
+      try {
+        List<Future<OptionalLong>> reads =
+            ids.stream()
+                .map(id -> readers.submit(() -> verify(id, bytesPerSecond, resting)))
+                .toList();
+        for (int i = 0; i < ids.size(); i++) {
+          results.accept(ids.get(i), reads.get(i).get());
+        }
+      } catch (ExecutionException e) {
+        throw new IllegalStateException("verifying an extent failed: " + e.getCause(), e);
+      } finally {
+        readers.shutdownNow();
+      }
+    }
+  }
+
+  /** Whether clients commit on this node, so that a scrub should leave them CPU time. */
+  public boolean isServingCommits() {
+    return local.priority().isServingCommits();
+  }
+
   /** Sleeps between two reads, to limit the rate. */
-  private void rest(int bytes, long bytesPerSecond) {
+  private void rest(int bytes, long bytesPerSecond, Lock resting) {
     readBytes.addAndGet(bytes);
     local.priority().giveWay();
     try {
       if (owedNanos.addAndGet(TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond) >= MIN_REST_NANOS) {
-        TimeUnit.NANOSECONDS.sleep(owedNanos.getAndSet(0));
+        resting.lockInterruptibly();
+        try {
+          TimeUnit.NANOSECONDS.sleep(owedNanos.getAndSet(0));
+        } finally {
+          resting.unlock();
+        }
       } else if (Thread.interrupted()) {
         throw new InterruptedException("the scrub was stopped");
       }

@@ -4,13 +4,16 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
+import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows for a long scan in the background. Its thread rests as long as it has worked, and gives up
- * when it is interrupted or the store is about to be replaced or closed. Confined to one thread.
+ * Rows for a long scan in the background. While clients commit, its thread rests as long as it has
+ * worked. It gives up when it is interrupted or the store is about to be replaced or closed.
+ * Confined to one thread.
  */
 final class PacedRows implements Rows {
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -20,9 +23,11 @@ final class PacedRows implements Rows {
 
   private final Rows rows;
   private final Store store;
+  private final BooleanSupplier isServingCommits;
   private long workingSince = System.nanoTime();
 
-  PacedRows(Rows rows, Store store) {
+  PacedRows(Rows rows, Store store, BooleanSupplier isServingCommits) {
+    this.isServingCommits = isServingCommits;
     this.rows = rows;
     this.store = store;
   }
@@ -52,7 +57,9 @@ final class PacedRows implements Rows {
       throw new CancellationException("the node received a snapshot of the store");
     }
     try {
-      TimeUnit.NANOSECONDS.sleep(Math.min(worked, MAX_REST_NANOS));
+      // Even a sleep of no time reports an interrupt.
+      Thread.sleep(
+          Duration.ofNanos(isServingCommits.getAsBoolean() ? Math.min(worked, MAX_REST_NANOS) : 0));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new CancellationException("the node stopped");

@@ -91,7 +91,7 @@ final class ScrubPass {
     while (true) {
       try (ReadView view = store.view()) {
         if (!StandbyState.isMerging(view)) {
-          work.accept(new PacedRows(view, store));
+          work.accept(new PacedRows(view, store, scrubber::isServingCommits));
           break;
         }
       }
@@ -127,21 +127,23 @@ final class ScrubPass {
 
   private void checkExtents() throws InterruptedException {
     for (List<ExtentId> page = page(null); !page.isEmpty(); page = page(page.getLast())) {
-      for (ExtentId id : page.stream().filter(extents.share()).toList()) {
-        OptionalLong bytes = scrubber.verify(id, bytesPerSecond);
-        if (Thread.interrupted()) {
-          throw new InterruptedException();
-        }
-        if (bytes.isPresent()) {
-          report.setCheckedBytes(report.getCheckedBytes() + bytes.getAsLong());
-        } else if (bad.size() < MAX_BAD_EXTENTS) {
-          bad.add(id);
-        } else {
-          report.setMissingExtents(report.getMissingExtents() + 1);
-        }
-        published = report.setCheckedExtents(report.getCheckedExtents() + 1).build();
+      scrubber.verifyAll(
+          page.stream().filter(extents.share()).toList(), bytesPerSecond, this::count);
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
       }
     }
+  }
+
+  private void count(ExtentId id, OptionalLong bytes) {
+    if (bytes.isPresent()) {
+      report.setCheckedBytes(report.getCheckedBytes() + bytes.getAsLong());
+    } else if (bad.size() < MAX_BAD_EXTENTS) {
+      bad.add(id);
+    } else {
+      report.setMissingExtents(report.getMissingExtents() + 1);
+    }
+    published = report.setCheckedExtents(report.getCheckedExtents() + 1).build();
   }
 
   private List<ExtentId> page(@Nullable ExtentId after) {
