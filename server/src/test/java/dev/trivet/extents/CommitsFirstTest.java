@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A disk whose clock stands still outside the time for background work. */
+/** A disk whose clock is fixed at a time when background work must pause. */
 final class CommitsFirstTest {
   private final Disk disk = new Disk(InstantSource.fixed(Instant.ofEpochMilli(400_100)));
 
