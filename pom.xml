@@ -164,6 +164,35 @@
       </dependency>
       <dependency>
         <groupId>dev.trivet</groupId>
+        <artifactId>trivet-files</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-files</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-fuse</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-fuse</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-docker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
         <artifactId>trivet-mount</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -15,7 +15,10 @@
   <modules>
     <module>library</module>
     <module>examples</module>
-    <module>mount</module>
+    <module>files</module>
+    <module>fuse</module>
+    <module>docker</module>
+    <module>drivers</module>
     <module>backup</module>
     <module>installer</module>
     <module>cli</module>

@@ -52,6 +52,18 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
+      <artifactId>trivet-files</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-fuse</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
       <artifactId>trivet-mount</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

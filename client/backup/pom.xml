@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
-      <artifactId>trivet-mount</artifactId>
+      <artifactId>trivet-files</artifactId>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
-      <artifactId>trivet-mount</artifactId>
+      <artifactId>trivet-docker</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

@@ -27,7 +27,8 @@ final class LogEventIdsTest {
   @ValueSource(strings = {"542c8b9e", "7730cef0", "d611d8b1"})
   void everyReleasedEventIdIsStillLogged(String release) throws IOException {
     Set<String> current = new HashSet<>();
-    for (String module : List.of("server", "client/mount", "app")) {
+    for (String module :
+        List.of("server", "client/files", "client/fuse", "client/drivers", "app")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           MARKER.matcher(Files.readString(file)).results().forEach(id -> current.add(id.group(1)));
