@@ -1,4 +1,4 @@
-# Prints the tables of compare-gluster. Reads the output of `trivet bench mount --pids` from the files SYSTEM-RUN.txt, for the
+# Prints the tables of compare-gluster. Reads the output of `trivet bench mount` or `site` with --pids from the files SYSTEM-RUN.txt, for the
 # space-separated names in system_list and the runs from 1 to run_count. Ratios compare the first system's median with each other one.
 
 # Keeps each cell's values in ascending order.
@@ -17,6 +17,7 @@ function read_results(s, r,    file, row, i) {
     add("rate", row, $3, s, $2 + 0)
     add("cpu", row, ($3 == "MiB/s" ? "CPU ms/MiB" : "CPU ms"), s, $4 + 0)
     for (i = 4; i < NF; i++) if ($i ~ /^p(50|99)$/) add("latency", row ", " $i, "ms", s, $(i + 1) + 0)
+    for (i = 5; i < NF; i++) if ($i ~ /^(wrong|failed)$/) add("problems", row ", " $i, ($i == "wrong" ? "reads" : "requests"), s, $(i - 1) + 0)
   }
   close(file)
 }
@@ -53,7 +54,7 @@ function print_table(table, format,    s, i, key) {
 }
 
 BEGIN {
-  title["trivet"] = "Trivet"; title["baseline"] = "baseline"; title["gluster"] = "GlusterFS"
+  title["trivet"] = "Trivet"; title["delegated"] = "Trivet, delegated"; title["baseline"] = "baseline"; title["gluster"] = "GlusterFS"
   system_count = split(system_list, systems)
   for (s = 1; s <= system_count; s++) for (r = 1; r <= run_count; r++) read_results(s, r)
   print_table("rate", "%.0f")
@@ -62,5 +63,9 @@ BEGIN {
   if (row_count["latency"]) {
     print ""
     print_table("latency", "%.1f")
+  }
+  if (row_count["problems"]) {
+    print ""
+    print_table("problems", "%.0f")
   }
 }

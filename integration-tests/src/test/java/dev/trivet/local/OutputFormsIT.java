@@ -109,6 +109,7 @@ final class OutputFormsIT {
               "blob cp --create-bucket FILE trivet:gone-@/", "bucket rm", "gone-@ --force", ""),
           Use.refused("bucket import", "no-url " + S3_KEY, 2),
           Use.of("bench mount", "SCRATCH --rows create-sync-1 --seconds 0.1", "[0-9.]+\n"),
+          Use.of("bench site", "SCRATCH --rows page --seconds 0.1 --warm-up 0", "[0-9.]+\n"),
           Use.of("volume create", "form-@", "form-[0-9]+\n"),
           Use.of("volume inspect", "kept", "0\n"),
           Use.of("volume clone", "kept copy-@", "copy-[0-9]+\n"),
@@ -389,7 +390,8 @@ final class OutputFormsIT {
     String first = words.getFirst();
     if (!List.of("version", "completion").contains(first)
         && !words.contains("verify")
-        && Stream.of("bench mount", "backup ls", "backup prune").noneMatch(command::startsWith)
+        && Stream.of("bench mount", "bench site", "backup ls", "backup prune")
+            .noneMatch(command::startsWith)
         && !command.contains(S3_KEY)) {
       words.addAll(List.of("--endpoints", cluster.endpoints().getFirst()));
     }

@@ -62,6 +62,15 @@ final class BenchMountTest {
   }
 
   @Test
+  void theRowsOfNewFilesNeedNoOtherRow() {
+    assertThat(bench("--rows", "stat-new,open-read-new,append-100")).isZero();
+
+    assertThat(cli.out())
+        .matches("append-100 .* writes/s\nopen-read-new .* files/s\nstat-new .* files/s\n");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void scaleComparesEachRowWithItsRateAtATenth() {
     assertThat(bench("--scale")).isZero();
 

@@ -3,6 +3,8 @@ package dev.trivet.bench.mount;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.trivet.bench.internal.Rate;
+import dev.trivet.bench.internal.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

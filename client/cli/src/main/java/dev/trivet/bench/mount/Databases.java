@@ -2,6 +2,8 @@ package dev.trivet.bench.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.bench.internal.Rate;
+import dev.trivet.bench.internal.Stopwatch;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;

@@ -1,5 +1,8 @@
 package dev.trivet.bench.mount;
 
+import dev.trivet.bench.internal.Rate;
+import dev.trivet.bench.internal.Stopwatch;
+import dev.trivet.bench.internal.Workspace;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.cli.MountBenchRow;
@@ -7,13 +10,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /** Runs the rows in a new subdirectory, which it removes afterwards. */
 public final class MountBench {
@@ -127,6 +127,9 @@ public final class MountBench {
       case LOG_COPY -> log.beside(() -> large.copy(load.duration().multipliedBy(3), mebibytes));
       case LOG_CHECKPOINT -> log.beside(() -> large.checkpoint(load.duration().multipliedBy(3)));
       case PGBENCH_LARGE -> databases.largePgbench(load.duration().multipliedBy(12));
+      case APPEND -> small.append(load.duration());
+      case READ_NEW -> small.readNew(load.duration());
+      case STAT_NEW -> small.statNew(load.duration());
     };
   }
 
@@ -136,27 +139,6 @@ public final class MountBench {
       Files.writeString(DROP_CACHES, "3");
     } else if (row.prerequisite() == Row.SEQ_WRITE) {
       Programs.run("dd", "if=" + largePath, "iflag=nocache", "count=0");
-    }
-  }
-
-  /** A temporary directory that a database's user may enter. */
-  private record Workspace(Path path) implements AutoCloseable {
-    static Workspace in(Path parent) throws IOException {
-      Path path = Files.createTempDirectory(parent.toAbsolutePath(), "trivet-bench-");
-      Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
-      return new Workspace(path);
-    }
-
-    @Override
-    public void close() throws IOException {
-      try (Stream<Path> files = Files.walk(path)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          // A database that is still exiting may remove some itself.
-          Files.deleteIfExists(file);
-        }
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
-      }
     }
   }
 }

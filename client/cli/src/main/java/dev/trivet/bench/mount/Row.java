@@ -29,7 +29,10 @@ public enum Row {
   LOG_IDLE("log-idle", "commits/s"),
   LOG_COPY("log-copy", "MiB/s"),
   LOG_CHECKPOINT("log-checkpoint", "pages/s"),
-  PGBENCH_LARGE("pgbench-large", "tps");
+  PGBENCH_LARGE("pgbench-large", "tps"),
+  APPEND("append-100", "writes/s"),
+  READ_NEW("open-read-new", "files/s"),
+  STAT_NEW("stat-new", "files/s");
 
   /** The rows of an ordinary run. */
   public static final Set<Row> STANDARD =

@@ -3,7 +3,13 @@ package dev.trivet.bench.mount;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.trivet.bench.internal.Rate;
+import dev.trivet.bench.internal.Stopwatch;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -18,6 +24,7 @@ import java.util.stream.Stream;
 /** The rows that use many small files: synced ones, a tree, and one large directory. */
 final class SmallFiles {
   private static final int SYNCED_BYTES = 4096;
+  private static final int LINE_BYTES = 100;
   private static final int REREAD_FILES = 200;
   private static final int LARGEST_BYTES = 1 << 20;
 
@@ -59,6 +66,44 @@ final class SmallFiles {
         channel.write(bytes);
       }
       channel.force(true);
+    }
+  }
+
+  /** Appends lines to a log that stays open. */
+  Rate append(Duration duration) throws IOException, InterruptedException {
+    byte[] line = randomBytes(LINE_BYTES);
+    try (OutputStream log = new FileOutputStream(newFile().toFile(), true)) {
+      return stopwatch.during(duration, 1, (_, _) -> log.write(line));
+    }
+  }
+
+  /** Opens, reads and closes a file that was written just before. */
+  Rate readNew(Duration duration) throws IOException, InterruptedException {
+    Path file = newFile();
+    byte[] content = new byte[SYNCED_BYTES];
+    return stopwatch.during(
+        duration,
+        1,
+        (_, _) -> {
+          try (InputStream in = new FileInputStream(file.toFile())) {
+            requireNewSize(file, in.readNBytes(content, 0, content.length));
+          }
+        });
+  }
+
+  /** Gets the attributes of a file that was written just before. */
+  Rate statNew(Duration duration) throws IOException, InterruptedException {
+    Path file = newFile();
+    return stopwatch.during(duration, 1, (_, _) -> requireNewSize(file, Files.size(file)));
+  }
+
+  private Path newFile() throws IOException {
+    return Files.write(Files.createTempFile(root, "new", ""), randomBytes(SYNCED_BYTES));
+  }
+
+  private static void requireNewSize(Path file, long bytes) throws IOException {
+    if (bytes != SYNCED_BYTES) {
+      throw new IOException(file + " has " + bytes + " bytes instead of " + SYNCED_BYTES);
     }
   }
 

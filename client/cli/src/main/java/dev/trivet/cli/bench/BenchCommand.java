@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
       BenchGrowCommand.class,
       BenchChurnCommand.class,
       BenchMountCommand.class,
+      BenchSiteCommand.class,
       BenchS3Command.class
     })
 public final class BenchCommand {}

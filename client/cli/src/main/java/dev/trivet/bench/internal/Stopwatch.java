@@ -1,4 +1,4 @@
-package dev.trivet.bench.mount;
+package dev.trivet.bench.internal;
 
 import dev.trivet.bench.ProcessUsage;
 import java.io.IOException;
@@ -11,29 +11,29 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Measures the rate of operations, and the CPU time that other processes spend on them. */
-final class Stopwatch {
+public final class Stopwatch {
   /** One operation. */
-  interface Step {
+  public interface Step {
     void run(int thread, long number) throws IOException;
   }
 
   /** A known number of operations. */
-  interface Work {
+  public interface Work {
     void run() throws IOException, InterruptedException;
   }
 
   private final List<Long> pids;
 
-  Stopwatch(List<Long> pids) {
+  public Stopwatch(List<Long> pids) {
     this.pids = pids;
   }
 
   /** The CPU time of the observed processes since they started. */
-  long cpuMicros() {
+  public long cpuMicros() {
     return ProcessUsage.of(pids).cpuMicros();
   }
 
-  Rate of(long operations, Work work) throws IOException, InterruptedException {
+  public Rate of(long operations, Work work) throws IOException, InterruptedException {
     long cpuBefore = cpuMicros();
     long began = System.nanoTime();
     work.run();
@@ -41,12 +41,13 @@ final class Stopwatch {
   }
 
   /** Repeats a step on each thread until the time is over, and at least once. */
-  Rate during(Duration duration, int threads, Step step) throws IOException, InterruptedException {
+  public Rate during(Duration duration, int threads, Step step)
+      throws IOException, InterruptedException {
     return during(duration, threads, Long.MAX_VALUE, step);
   }
 
   /** The same, but a thread stops early after {@code maxSteps}. */
-  Rate during(Duration duration, int threads, long maxSteps, Step step)
+  public Rate during(Duration duration, int threads, long maxSteps, Step step)
       throws IOException, InterruptedException {
     long cpuBefore = cpuMicros();
     long began = System.nanoTime();

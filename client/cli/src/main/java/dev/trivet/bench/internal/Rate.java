@@ -1,4 +1,4 @@
-package dev.trivet.bench.mount;
+package dev.trivet.bench.internal;
 
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  * @param cpuMicros the CPU time that the observed processes used per operation
  * @param commits null unless the row times each commit
  */
-record Rate(double perSecond, double cpuMicros, @Nullable Latency commits) {
-  record Latency(double p50Millis, double p99Millis) {}
+public record Rate(double perSecond, double cpuMicros, @Nullable Latency commits) {
+  public record Latency(double p50Millis, double p99Millis) {}
 
-  Rate(double perSecond, double cpuMicros) {
+  public Rate(double perSecond, double cpuMicros) {
     this(perSecond, cpuMicros, null);
   }
 
   /** Adds the percentiles of at least one commit's duration. */
-  Rate withCommits(LongStream micros) {
+  public Rate withCommits(LongStream micros) {
     long[] sorted = micros.sorted().toArray();
     return new Rate(perSecond, cpuMicros, new Latency(millisAt(50, sorted), millisAt(99, sorted)));
   }
@@ -27,7 +27,7 @@ record Rate(double perSecond, double cpuMicros, @Nullable Latency commits) {
   }
 
   /** The same, if each measured step consisted of this many operations. */
-  Rate times(long operations) {
+  public Rate times(long operations) {
     return new Rate(perSecond * operations, cpuMicros / operations, commits);
   }
 }
