@@ -125,7 +125,7 @@ final class ExamplesIT {
       MountFromJava.writeGreeting(client, mountpoint);
 
       assertThat(mountpoint).isEmptyDirectory();
-      try (VolumeMount again = VolumeMount.open(client, "data", mountpoint, "test")) {
+      try (VolumeMount again = VolumeMount.openInProcess(client, "data", mountpoint, "test")) {
         assertThat(again.mountpoint().resolve("greeting")).hasContent("hello");
       }
     }

@@ -90,7 +90,7 @@ final class DriverRestartIT {
     String besideAnother = node.newSharedVolume(0);
     List<String> volumes = List.of(newVolume(), node.newSharedVolume(0), besideAnother);
     Path other = Files.createDirectory(directory.resolve("other"));
-    try (var _ = VolumeMount.open(node.client(), besideAnother, other, "test")) {
+    try (var _ = VolumeMount.openInProcess(node.client(), besideAnother, other, "test")) {
       List<Container> containers = new ArrayList<>();
       for (String volume : volumes) {
         containers.add(run("planned", volume));
@@ -240,7 +240,7 @@ final class DriverRestartIT {
     survivor.expect("crash");
     FutureTask<String> mounting;
     Path other = Files.createDirectory(directory.resolve("holder"));
-    try (var _ = VolumeMount.open(node.client(), volume, other, "server-2")) {
+    try (var _ = VolumeMount.openInProcess(node.client(), volume, other, "server-2")) {
       mounting = inBackground(() -> call("Mount", volume));
       awaitState(volume, "being mounted");
       await().during(Duration.ofSeconds(2)).until(() -> !mounting.isDone());
@@ -260,7 +260,7 @@ final class DriverRestartIT {
   void umountEndsAMountOfWhichAnotherNamespaceHasACopy() throws Exception {
     String volume = newVolume();
     Path place = Files.createDirectory(directory.resolve("copied"));
-    try (VolumeMount mount = VolumeMount.open(node.client(), volume, place, "test")) {
+    try (VolumeMount mount = VolumeMount.openInProcess(node.client(), volume, place, "test")) {
       Files.writeString(place.resolve("file"), "written");
       Process copy = start(List.of("unshare", "--mount", "sh", "-c", "echo; exec sleep 1000"));
       assertThat(copy.inputReader().readLine()).isEmpty();
@@ -274,7 +274,7 @@ final class DriverRestartIT {
           .hasMessageContaining("not connected");
       copy.destroyForcibly();
     }
-    try (var _ = VolumeMount.open(node.client(), volume, place, "test")) {
+    try (var _ = VolumeMount.openInProcess(node.client(), volume, place, "test")) {
       assertThat(place.resolve("file")).hasContent("written");
     }
   }

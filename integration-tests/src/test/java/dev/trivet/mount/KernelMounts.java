@@ -74,8 +74,9 @@ abstract class KernelMounts {
         VolumeSession.openOrJoin(channel, volume, "test", Duration.ofMinutes(10), System::nanoTime);
     mounts.add(
         new Mounted(
-            VolumeMount.open(
-                directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer),
+            new VolumeMount(
+                LocalMount.open(
+                    directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer)),
             channel));
     return mounts.getLast();
   }

@@ -205,7 +205,8 @@ final class LostMountIT extends MountedVolumes {
     copyToContainer();
     var _ =
         VolumesGrpc.newBlockingStub(client.channel())
-            .closeSession(CloseSessionRequest.newBuilder().setSessionId(mount.sessionId()).build());
+            .closeSession(
+                CloseSessionRequest.newBuilder().setSessionId(mount.local().sessionId()).build());
     await().atMost(30, TimeUnit.SECONDS).until(mount::isFenced);
 
     mount.close();
@@ -226,7 +227,7 @@ final class LostMountIT extends MountedVolumes {
       }
       CompletableFuture<Void> write =
           CompletableFuture.runAsync(() -> shell.run("printf meanwhile >" + directory + "/other"));
-      await().atMost(30, TimeUnit.SECONDS).until(() -> !mount.isCertain());
+      await().atMost(30, TimeUnit.SECONDS).until(() -> !mount.local().isCertain());
       cluster.startAll();
 
       write.get();
@@ -258,7 +259,7 @@ final class LostMountIT extends MountedVolumes {
       try (BufferedReader said = user.inputReader()) {
         assertThat(said.readLine()).isEqualTo("written");
         shell.run("kill -STOP " + String.join(" ", pids));
-        await().atMost(30, TimeUnit.SECONDS).until(() -> !mount.isCertain());
+        await().atMost(30, TimeUnit.SECONDS).until(() -> !mount.local().isCertain());
         user.getOutputStream().write('\n');
         user.getOutputStream().flush();
         assertThat(said.readLine()).isEqualTo("blocking");

@@ -67,7 +67,7 @@ final class MountAsUserIT {
           await()
               .during(SESSION.plusSeconds(2))
               .atMost(SESSION.multipliedBy(5))
-              .until(() -> mount.isCertain() && !mount.isFenced());
+              .until(() -> mount.local().isCertain() && !mount.isFenced());
           append(file, "3");
         }
         try (VolumeMount _ = VolumeMount.open(alice, "home", directory, "test", SESSION)) {

@@ -66,7 +66,7 @@ final class MountFormsIT extends MountedVolumes {
 
     assertThat(mount.waitFor()).isEqualTo(ErrorCode.LOCAL_IO.exitCode());
     try (VolumeMount again = mount()) {
-      assertThat(again.isCertain()).isTrue();
+      assertThat(again.local().isCertain()).isTrue();
     }
   }
 

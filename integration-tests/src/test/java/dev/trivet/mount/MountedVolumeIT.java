@@ -206,7 +206,7 @@ final class MountedVolumeIT extends MountedVolumes {
       assertThat(shell("fallocate -l 100M huge")).isNotZero();
       assertThat(shell("fallocate -l 1M mine")).isZero();
     }
-    try (VolumeMount _ = VolumeMount.open(client, volume + "-small", directory, "test")) {
+    try (VolumeMount _ = VolumeMount.openInProcess(client, volume + "-small", directory, "test")) {
       assertThat(shell("head -c 1M /dev/zero >filler")).isNotZero();
       assertThat(shell("dd if=/dev/urandom of=mine bs=64k count=16 conv=notrunc,fsync")).isZero();
     }
@@ -268,11 +268,11 @@ final class MountedVolumeIT extends MountedVolumes {
   void aSecondMountIsRefusedWhileTheFirstLivesAndNotAfterwards() throws IOException {
     Path other = Files.createDirectory(folder.resolve("other"));
     try (VolumeMount _ = mount()) {
-      assertThatThrownBy(() -> VolumeMount.open(client, volume, other, "second"))
+      assertThatThrownBy(() -> VolumeMount.openInProcess(client, volume, other, "second"))
           .matches(e -> isRefusal(e, ErrorCode.VOLUME_IN_USE));
     }
 
-    try (VolumeMount second = VolumeMount.open(client, volume, other, "second")) {
+    try (VolumeMount second = VolumeMount.openInProcess(client, volume, other, "second")) {
       assertThat(second.isFenced()).isFalse();
     }
   }

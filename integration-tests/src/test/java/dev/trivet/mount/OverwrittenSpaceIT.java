@@ -44,7 +44,7 @@ final class OverwrittenSpaceIT {
       try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
         client.volumes().create("v", 0, false);
         byte[] content;
-        try (VolumeMount _ = VolumeMount.open(client, "v", at, "host7, process 1")) {
+        try (VolumeMount _ = VolumeMount.openInProcess(client, "v", at, "host7, process 1")) {
           content = rewrite(at.resolve("file"));
           assertThat(bytesIn(extents)).isGreaterThan(10L * content.length);
 
@@ -61,7 +61,7 @@ final class OverwrittenSpaceIT {
         }
 
         assertThat(client.volumes().get("v").getMountedBy()).isEmpty();
-        try (VolumeMount _ = VolumeMount.open(client, "v", at, "test")) {
+        try (VolumeMount _ = VolumeMount.openInProcess(client, "v", at, "test")) {
           assertThat(Files.readAllBytes(at.resolve("file"))).isEqualTo(content);
         }
       }

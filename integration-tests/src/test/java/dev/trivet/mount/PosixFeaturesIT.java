@@ -175,7 +175,7 @@ final class PosixFeaturesIT {
   }
 
   private VolumeMount mount(MountOptions options) {
-    return VolumeMount.open(
+    return VolumeMount.openInProcess(
         node.client(), volume, mountpoint, "test", WriteBudget.ofHeap(), options);
   }
 

@@ -152,7 +152,7 @@ final class SharedVolumeIT {
           case "mount" -> mount("b");
           case "unmount" -> {
             mounts.removeLast().close();
-            await().atMost(InProcessMounts.EVENTUALLY).until(mounts.getFirst()::isAlone);
+            await().atMost(InProcessMounts.EVENTUALLY).until(mounts.getFirst().local()::isAlone);
           }
           default -> throw new AssertionError(line + requests.lines().toList());
         }

@@ -204,7 +204,8 @@ final class VolumeSnapshotsIT {
   }
 
   private static VolumeMount mount(String name) throws IOException {
-    return VolumeMount.open(client, name, Files.createDirectories(directory.resolve(name)), "test");
+    return VolumeMount.openInProcess(
+        client, name, Files.createDirectories(directory.resolve(name)), "test");
   }
 
   private static String trivet(String command) {

@@ -37,7 +37,7 @@ final class WaitingMountIT extends KernelMounts {
           }
         };
     Mounted mounted = mount(newVolume(), blocking);
-    mounted.mount().fileSystem().setStuckLimit(Duration.ofSeconds(1));
+    mounted.mount().local().fileSystem().setStuckLimit(Duration.ofSeconds(1));
     try {
       String script =
           """
@@ -63,10 +63,10 @@ final class WaitingMountIT extends KernelMounts {
     Process program =
         startReady(mounted, "print('ready'); os.mkdir('d'); os.fsync(os.open('d', 0))");
     await().until(() -> mounted.channel().calls().contains("Mutate"));
-    mounted.mount().fileSystem().setStuckLimit(Duration.ofMillis(500));
+    mounted.mount().local().fileSystem().setStuckLimit(Duration.ofMillis(500));
 
     await().during(Duration.ofSeconds(2)).until(program::isAlive);
-    mounted.mount().fileSystem().setStuckLimit(Duration.ofMinutes(2));
+    mounted.mount().local().fileSystem().setStuckLimit(Duration.ofMinutes(2));
     mounted.cutOff();
 
     assertThat(program.waitFor()).isZero();
@@ -122,7 +122,7 @@ final class WaitingMountIT extends KernelMounts {
     Mounted second = mount(volume);
     String open = "fd = os.open('lock', os.O_CREAT | os.O_RDWR)\n";
     String lock = "fcntl.%s(fd, fcntl.LOCK_EX)\n".formatted(call);
-    await().until(() -> !first.mount().isAlone());
+    await().until(() -> !first.mount().local().isAlone());
     Process waiter = startReady(first, open + "print('ready'); input()\n" + lock);
     first.cutOff("UpdateMount");
     first.channel().forgetCalls();
@@ -133,7 +133,7 @@ final class WaitingMountIT extends KernelMounts {
 
     await().until(() -> !waiter.isAlive());
     first.cutOff();
-    await().until(() -> first.mount().fileSystem().isCommitted());
+    await().until(() -> first.mount().local().fileSystem().isCommitted());
     assertThat(run(second, open + lock + "print('locked')")).isEqualTo("locked");
   }
 }

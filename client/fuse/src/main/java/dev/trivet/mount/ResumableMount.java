@@ -78,13 +78,13 @@ public final class ResumableMount {
   }
 
   private final Place place;
-  private final VolumeMount mount;
+  private final LocalMount mount;
   private final ResumeFile file;
   private final long epoch;
   private final long sessionId;
   private final long mountedMillis;
 
-  private ResumableMount(Place place, VolumeMount mount, ResumeFile file, MountTracker tracker) {
+  private ResumableMount(Place place, LocalMount mount, ResumeFile file, MountTracker tracker) {
     this.place = place;
     this.mount = mount;
     this.file = file;
@@ -97,7 +97,7 @@ public final class ResumableMount {
     mount.whileMounted(tracker::markIfClean);
   }
 
-  /** As {@link VolumeMount#open}. */
+  /** As {@link VolumeMount#openInProcess}. */
   public static ResumableMount open(
       TrivetClient client,
       String volume,
@@ -107,14 +107,14 @@ public final class ResumableMount {
       MountOptions options)
       throws IOException {
     place.forget();
-    VolumeSession session = VolumeMount.attachResumable(client, volume, holder);
+    VolumeSession session = LocalMount.attachResumable(client, volume, holder);
     ResumeFile file = null;
     try {
       long sessionId = session.calls().sessionId();
       Files.createDirectories(place.state());
       file = ResumeFile.create(place.file(), sessionId, System.currentTimeMillis());
       MountTracker tracker = new MountTracker(file);
-      VolumeMount mount = VolumeMount.open(place.mountpoint(), session, budget, options, tracker);
+      LocalMount mount = LocalMount.open(place.mountpoint(), session, budget, options, tracker);
       String device = mount.connection().device();
       file.setDevice(device == null ? "0:0" : device);
       return new ResumableMount(place, mount, file, tracker);
@@ -167,8 +167,8 @@ public final class ResumableMount {
         FuseConnection connection =
             FuseConnection.resume(
                 place.mountpoint(), anchor, saved == null ? null : queue, fileSystem);
-        VolumeMount mount =
-            VolumeMount.serve(place.mountpoint(), session, files, fileSystem, connection);
+        LocalMount mount =
+            LocalMount.serve(place.mountpoint(), session, files, fileSystem, connection);
         return new ResumableMount(place, mount, file, tracker);
       } catch (IOException | RuntimeException e) {
         session.close();
@@ -214,7 +214,7 @@ public final class ResumableMount {
   }
 
   public VolumeMount mount() {
-    return mount;
+    return new VolumeMount(mount);
   }
 
   /** When the volume was mounted, by whichever process. */

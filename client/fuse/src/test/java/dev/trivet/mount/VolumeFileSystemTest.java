@@ -164,7 +164,7 @@ final class VolumeFileSystemTest {
     cluster.grantReadOnly();
     setAvailableDiskBytes(40_960);
     Path directory = Files.createDirectory(folder.resolve("mount"));
-    try (VolumeMount _ = VolumeMount.open(client, "volume", directory, "test")) {
+    try (VolumeMount _ = VolumeMount.openInProcess(client, "volume", directory, "test")) {
       assertThat(Files.readString(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1))
           .contains(directory.toRealPath() + " " + Mounts.TYPE + " ro,");
       Process stat = new ProcessBuilder("stat", "-f", "-c", "%a", directory.toString()).start();

@@ -57,7 +57,7 @@ public final class MountCommand implements Callable<Integer> {
         var _ = client.volumes().create(volume, 0, true);
       }
       VolumeMount mount =
-          VolumeMount.open(
+          VolumeMount.openInProcess(
               client,
               volume,
               directory,
