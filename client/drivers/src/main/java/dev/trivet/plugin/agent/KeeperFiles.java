@@ -1,5 +1,7 @@
 package dev.trivet.plugin.agent;
 
+import dev.trivet.plugin.http.UnixHttpClient;
+import dev.trivet.mount.kernel.DescriptorSocket;
 import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -13,11 +15,15 @@ import java.util.stream.Stream;
 
 /**
  * Packs the keeper plugin from the agent's own container, so it needs no registry: the Java
- * runtime, the system libraries that this JVM has loaded, and one jar.
+ * runtime, the system libraries that this JVM has loaded, and the keeper's jars.
  */
 final class KeeperFiles {
   static final String JAVA = "/runtime/bin/java";
-  static final String JAR = "/keeper.jar";
+  static final String CLASS_PATH = "/jars/*";
+
+  /** A class from each module that the keeper uses. */
+  private static final List<Class<?>> MODULES =
+      List.of(Keeper.class, DescriptorSocket.class, UnixHttpClient.class);
 
   /** The paths that programs name for the dynamic loader, on x86-64 and arm64. */
   private static final List<Path> LOADERS =
@@ -33,7 +39,9 @@ final class KeeperFiles {
       Path root = staging.resolve("rootfs");
       Path runtime = Path.of(System.getProperty("java.home")).toRealPath();
       link(root, Path.of("/runtime"), runtime);
-      link(root, Path.of(JAR), ownJar());
+      for (Path jar : jars()) {
+        link(root, Path.of(CLASS_PATH).resolveSibling(jar.getFileName()), jar);
+      }
       for (Path library : systemLibraries(runtime)) {
         link(root, library, library);
       }
@@ -58,11 +66,15 @@ final class KeeperFiles {
     Files.createSymbolicLink(link, target);
   }
 
-  private static Path ownJar() throws IOException {
+  static Set<Path> jars() throws IOException {
     try {
-      return Path.of(Keeper.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      Set<Path> jars = new TreeSet<>();
+      for (Class<?> type : MODULES) {
+        jars.add(Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()));
+      }
+      return jars;
     } catch (URISyntaxException e) {
-      throw new IOException("cannot locate the keeper's jar", e);
+      throw new IOException("cannot locate the keeper's jars", e);
     }
   }
 

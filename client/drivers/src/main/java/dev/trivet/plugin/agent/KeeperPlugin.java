@@ -105,7 +105,7 @@ final class KeeperPlugin {
         .formatted(
             DESCRIPTION,
             KeeperFiles.JAVA,
-            KeeperFiles.JAR,
+            KeeperFiles.CLASS_PATH,
             Keeper.class.getName(),
             DriverContainer.DRIVER,
             DriverContainer.DRIVER,
