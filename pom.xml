@@ -74,6 +74,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <japicmp.version>0.23.1</japicmp.version>
     <jetcd.version>0.8.6</jetcd.version>
+    <lucene.version>10.2.2</lucene.version>
     <selenium.version>4.53.0</selenium.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <spotless.version>3.11.0</spotless.version>
@@ -185,6 +186,16 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-nio</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-testcontainers</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.trivet</groupId>
@@ -409,7 +420,14 @@
         <scope>test</scope>
       </dependency>
       <dependency>
-        <!-- Nodes as containers, for chaos runs alone (MIT). -->
+        <!-- A real user of the java.nio file system, in tests (Apache-2.0). -->
+        <groupId>org.apache.lucene</groupId>
+        <artifactId>lucene-core</artifactId>
+        <version>${lucene.version}</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <!-- For trivet-testcontainers and the chaos runs (MIT). -->
         <groupId>org.testcontainers</groupId>
         <artifactId>testcontainers</artifactId>
         <version>${testcontainers.version}</version>
@@ -587,6 +605,31 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.0</version>
+        </plugin>
+        <plugin>
+          <!-- A module that has an API declares this plugin, and lists the API's source files. -->
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.11.2</version>
+          <configuration>
+            <sourceFileExcludes><exclude>**/internal/**</exclude></sourceFileExcludes>
+            <!-- The jars have module names, but no descriptors. -->
+            <legacyMode>true</legacyMode>
+            <doclint>none</doclint>
+            <quiet>true</quiet>
+            <notimestamp>true</notimestamp>
+            <detectJavaApiLink>false</detectJavaApiLink>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalOptions>--no-fonts</additionalOptions>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+          </configuration>
+          <executions>
+            <execution>
+              <!-- Not in "package": the launcher's build does not need it. -->
+              <phase>verify</phase>
+              <goals><goal>jar</goal></goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <!-- The SBOM. Only deploy/release runs it. -->

@@ -26,8 +26,8 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.testcontainers</groupId>
-      <artifactId>testcontainers</artifactId>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-testcontainers</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
@@ -58,6 +58,15 @@
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <includeScope>runtime</includeScope>
               <includeGroupIds>org.testcontainers,com.github.docker-java,org.rnorth.duct-tape,net.java.dev.jna,org.apache.commons,commons-io,commons-codec,com.fasterxml.jackson.core,org.jetbrains</includeGroupIds>
+            </configuration>
+          </execution>
+          <execution>
+            <id>collect-own-library</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+              <includeArtifactIds>trivet-testcontainers</includeArtifactIds>
             </configuration>
           </execution>
         </executions>

@@ -16,11 +16,14 @@
     <module>library</module>
     <module>examples</module>
     <module>files</module>
+    <module>nio</module>
     <module>fuse</module>
     <module>docker</module>
     <module>drivers</module>
     <module>backup</module>
     <module>installer</module>
     <module>cli</module>
+    <module>testcontainers</module>
+    <module>bom</module>
   </modules>
 </project>

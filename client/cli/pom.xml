@@ -23,6 +23,10 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
+      <artifactId>trivet-nio</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
       <artifactId>trivet-backup</artifactId>
     </dependency>
     <dependency>

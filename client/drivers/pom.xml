@@ -40,6 +40,18 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
+      <artifactId>trivet-files</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-fuse</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

@@ -46,6 +46,14 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-jar</id>
+            <configuration>
+              <archive>
+                <manifestEntries><Automatic-Module-Name>trivet.files</Automatic-Module-Name></manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Test fixtures, for other modules. -->
             <goals><goal>test-jar</goal></goals>
           </execution>

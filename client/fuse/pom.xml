@@ -57,6 +57,18 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <include>dev/trivet/mount/VolumeMount.java</include>
+            <include>dev/trivet/mount/Unmount.java</include>
+            <include>dev/trivet/mount/WriteBudget.java</include>
+            <include>dev/trivet/mount/kernel/MountOptions.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

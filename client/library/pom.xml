@@ -60,6 +60,14 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-jar</id>
+            <configuration>
+              <archive>
+                <manifestEntries><Automatic-Module-Name>trivet.client</Automatic-Module-Name></manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Test fixtures, for other modules. -->
             <goals><goal>test-jar</goal></goals>
           </execution>
@@ -72,23 +80,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.11.2</version>
-        <executions>
-          <execution>
-            <!-- Not in "package": the launcher's build does not need it. -->
-            <phase>verify</phase>
-            <goals><goal>jar</goal></goals>
-            <configuration>
-              <excludePackageNames>dev.trivet.client.internal.*</excludePackageNames>
-              <doclint>none</doclint>
-              <quiet>true</quiet>
-              <notimestamp>true</notimestamp>
-              <detectJavaApiLink>false</detectJavaApiLink>
-              <detectOfflineLinks>false</detectOfflineLinks>
-              <additionalOptions>--no-fonts</additionalOptions>
-            </configuration>
-          </execution>
-        </executions>
+        <configuration>
+          <sourceFileIncludes>
+            <include>dev/trivet/client/**/*.java</include>
+            <include>dev/trivet/locks/*.java</include>
+          </sourceFileIncludes>
+        </configuration>
       </plugin>
     </plugins>
   </build>

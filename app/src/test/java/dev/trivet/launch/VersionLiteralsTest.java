@@ -26,6 +26,7 @@ final class VersionLiteralsTest {
   @CsvSource({
     "README.md," + IMAGE_TAG,
     "Dockerfile," + IMAGE_TAG,
+    "client/bom/pom.xml,^  <version>(.*)</version>",
     "deploy/helm/values.yaml," + IMAGE_TAG,
     "deploy/helm/Chart.yaml,^version: (.*)",
     "deploy/helm/Chart.yaml,^appVersion: \"(.*)\"",

@@ -88,7 +88,6 @@ public final class VolumeMount implements AutoCloseable {
   /**
    * Serves an exclusive volume to a program through a simulated kernel, without mounting it. For
    * the AOT training run; not part of the client's API.
-   *
    */
   public static <T> T simulate(
       TrivetClient client, String volume, SimulatedKernel.Program<T> program) throws IOException {
@@ -110,10 +109,7 @@ public final class VolumeMount implements AutoCloseable {
     return served.isServed();
   }
 
-  /**
-   * Adds this mount's metrics, labelled with its volume. Not part of the client's API.
-   *
-   */
+  /** Adds this mount's metrics, labelled with its volume. Not part of the client's API. */
   public void addMetrics(MetricsPage page) {
     served.addMetrics(page);
   }

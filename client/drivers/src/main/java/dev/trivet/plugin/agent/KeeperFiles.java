@@ -1,7 +1,7 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.plugin.http.UnixHttpClient;
 import dev.trivet.mount.kernel.DescriptorSocket;
+import dev.trivet.plugin.http.UnixHttpClient;
 import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
 import java.net.URISyntaxException;
