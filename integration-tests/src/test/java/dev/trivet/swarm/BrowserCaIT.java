@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import dev.trivet.swarm.pki.Pem;
 import java.io.IOException;

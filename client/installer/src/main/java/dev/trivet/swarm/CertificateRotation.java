@@ -1,6 +1,13 @@
 package dev.trivet.swarm;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.Nodes;
+import dev.trivet.swarm.internal.Secrets;
+import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import dev.trivet.swarm.pki.Pem;
 import java.nio.file.Path;
@@ -23,7 +30,8 @@ public final class CertificateRotation {
    * @param caKey null for the key in the swarm
    * @return when the new certificate expires
    */
-  public static Instant run(Session session, List<String> moreNames, @Nullable Path caKey) {
+  public static Instant run(Session opened, List<String> moreNames, @Nullable Path caKey) {
+    SwarmSession session = opened.internal();
     CertificateAuthority.requireValid(moreNames);
     Deployment deployment = Deployment.require(session);
     if (!deployment.hasTls()) {

@@ -3,6 +3,23 @@ package dev.trivet.swarm;
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.swarm.internal.ClientConfiguration;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.HostPrograms;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.Nodes;
+import dev.trivet.swarm.internal.SecretReader;
+import dev.trivet.swarm.internal.Secrets;
+import dev.trivet.swarm.internal.ServerPlan;
+import dev.trivet.swarm.internal.StackVariables;
+import dev.trivet.swarm.internal.Stacks;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.Users;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import dev.trivet.swarm.pki.Pem;
 import dev.trivet.swarm.stack.StackFiles;
@@ -62,16 +79,16 @@ public final class Installation {
       Path settings,
       @Nullable Path s3) {}
 
-  private final Session session;
-  private final Progress progress;
+  private final SwarmSession session;
+  private final Steps progress;
   private final Request request;
   private final Stacks stacks;
 
   public Installation(Session session, StackFiles files, Request request) {
-    this.session = session;
-    this.progress = session.progress();
+    this.session = session.internal();
+    this.progress = this.session.progress();
     this.request = request;
-    this.stacks = new Stacks(session, files);
+    this.stacks = new Stacks(this.session, files);
   }
 
   /** Returns nothing after a dry run. */

@@ -6,6 +6,20 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.Members;
+import dev.trivet.swarm.internal.Nodes;
+import dev.trivet.swarm.internal.Placement;
+import dev.trivet.swarm.internal.Preflight;
+import dev.trivet.swarm.internal.Secrets;
+import dev.trivet.swarm.internal.Server;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.SwarmSetup;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -24,10 +38,10 @@ public final class NodeAddition {
   /** The feature level that has layouts. */
   private static final int REQUIRED_LEVEL = 6;
 
-  private final Session session;
+  private final SwarmSession session;
 
   public NodeAddition(Session session) {
-    this.session = session;
+    this.session = session.internal();
   }
 
   /**
@@ -141,7 +155,7 @@ public final class NodeAddition {
 
   /** Creates an added node's service. */
   static void deploy(
-      Session session, int number, String host, Image image, Consumer<Service> certificate) {
+      SwarmSession session, int number, String host, Image image, Consumer<Service> certificate) {
     Service service = serviceFor(number, host, Deployment.read(session.swarm()));
     service.setImage(image.name(), image.reference());
     certificate.accept(service);

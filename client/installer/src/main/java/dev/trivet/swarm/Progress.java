@@ -1,25 +1,12 @@
 package dev.trivet.swarm;
 
-import dev.trivet.errors.Effect;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import io.grpc.Deadline;
+import dev.trivet.swarm.internal.Steps;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
-/** Reports an operation's steps, waits for conditions, and skips changes in a dry run. */
+/** Where an operation reports its steps, how long it waits, and whether it is a dry run. */
 public final class Progress {
-  private static final long FIRST_POLL_MILLIS = 200;
-  private static final long LONGEST_POLL_MILLIS = 1_000;
-  private static final long QUIET_SECONDS = 15;
-
-  private final Consumer<String> lines;
-  private final Duration timeout;
-  private final boolean isDryRun;
-  private final long startNanos = System.nanoTime();
+  private final Steps steps;
 
   /**
    * Starts the clock that every line shows.
@@ -27,70 +14,10 @@ public final class Progress {
    * @param timeout the limit of each wait
    */
   public Progress(Consumer<String> lines, Duration timeout, boolean isDryRun) {
-    this.lines = lines;
-    this.timeout = timeout;
-    this.isDryRun = isDryRun;
+    this.steps = new Steps(lines, timeout, isDryRun);
   }
 
-  boolean isDryRun() {
-    return isDryRun;
-  }
-
-  void say(String text) {
-    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-    lines.accept("%4d s  %s".formatted(seconds, text));
-  }
-
-  /** Makes a change, which is described in the imperative. A dry run only prints it. */
-  void change(String description, Runnable change) {
-    say(isDryRun ? "would " + description : description);
-    if (!isDryRun) {
-      change.run();
-    }
-  }
-
-  /**
-   * Polls until there is no obstacle. An unreachable daemon or cluster counts as one.
-   *
-   * @param goal completes "wait until ..."
-   * @throws TrivetException CHECK_FAILED after the timeout
-   */
-  void await(String goal, Supplier<List<String>> obstacles) {
-    Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    Deadline quiet = Deadline.after(QUIET_SECONDS, TimeUnit.SECONDS);
-    long pause = FIRST_POLL_MILLIS;
-    for (List<String> found = poll(obstacles); !found.isEmpty(); found = poll(obstacles)) {
-      if (deadline.isExpired()) {
-        throw ErrorCode.CHECK_FAILED.exception(
-            "waited %d s until %s, but %s"
-                .formatted(timeout.toSeconds(), goal, String.join("; ", found)));
-      }
-      if (quiet.isExpired()) {
-        say("waiting until " + goal + ": " + String.join("; ", found));
-        quiet = Deadline.after(QUIET_SECONDS, TimeUnit.SECONDS);
-      }
-      try {
-        Thread.sleep(pause);
-        pause = Math.min(pause + pause / 4, LONGEST_POLL_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw ErrorCode.OUTCOME_UNKNOWN.exception("interrupted while waiting until " + goal, e);
-      }
-    }
-  }
-
-  private static List<String> poll(Supplier<List<String>> obstacles) {
-    try {
-      return obstacles.get();
-    } catch (TrivetException e) {
-      if (!isTransient(e.code())) {
-        throw e;
-      }
-      return List.of(String.valueOf(e.getMessage()));
-    }
-  }
-
-  static boolean isTransient(ErrorCode code) {
-    return code == ErrorCode.DOCKER_FAILED || code.isTransient() || code.effect() == Effect.BLOCKED;
+  Steps steps() {
+    return steps;
   }
 }

@@ -6,7 +6,14 @@ import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.repository.RepositoryServices;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.RepositoryServices;
+import dev.trivet.swarm.internal.Secrets;
+import dev.trivet.swarm.internal.Server;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.SwarmSetup;
 import dev.trivet.swarm.stack.Stack;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,13 +29,13 @@ public final class Removal {
   private static final String DRIVER_CONTAINER = "trivet-volume-driver";
   private static final String KEEPER_PLUGIN = "trivet-keeper";
 
-  private final Session session;
-  private final Progress progress;
+  private final SwarmSession session;
+  private final Steps progress;
   private final boolean deletesData;
 
   public Removal(Session session, boolean deletesData) {
-    this.session = session;
-    this.progress = session.progress();
+    this.session = session.internal();
+    this.progress = this.session.progress();
     this.deletesData = deletesData;
   }
 

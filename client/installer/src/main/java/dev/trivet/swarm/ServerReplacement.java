@@ -6,6 +6,23 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.ClientConfiguration;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.HostPrograms;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.Members;
+import dev.trivet.swarm.internal.Nodes;
+import dev.trivet.swarm.internal.Placement;
+import dev.trivet.swarm.internal.Preflight;
+import dev.trivet.swarm.internal.Secrets;
+import dev.trivet.swarm.internal.Server;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.SwarmSetup;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -26,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * with an empty disk, and copies the data to it. The other nodes are not restarted.
  */
 public final class ServerReplacement {
-  private final Session session;
-  private final Progress progress;
+  private final SwarmSession session;
+  private final Steps progress;
   private final int number;
   private final String member;
 
@@ -44,8 +61,8 @@ public final class ServerReplacement {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "'" + node + "' is not a node; write its name, such as n2");
     }
-    this.session = session;
-    this.progress = session.progress();
+    this.session = session.internal();
+    this.progress = this.session.progress();
     this.number = Integer.parseInt(name.group(1));
     this.member = Deployment.memberName(number);
   }

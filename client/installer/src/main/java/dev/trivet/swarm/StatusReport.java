@@ -6,6 +6,14 @@ import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.Members;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -43,7 +51,8 @@ public record StatusReport(
   public record Node(
       String name, String server, String address, String task, String state, String image) {}
 
-  public static StatusReport collect(Session session) {
+  public static StatusReport collect(Session opened) {
+    SwarmSession session = opened.internal();
     Deployment deployment = Deployment.require(session);
     Credentials credentials = Credentials.read(session, deployment);
     List<String> problems = new ArrayList<>();
@@ -58,7 +67,7 @@ public record StatusReport(
         problems.add("authentication is off; 'trivet swarm install' turns it on");
       }
     } catch (TrivetException e) {
-      if (!Progress.isTransient(e.code())) {
+      if (!Steps.isTransient(e.code())) {
         throw e;
       }
       problems.add("the cluster does not respond: " + e.getMessage());
@@ -94,7 +103,7 @@ public record StatusReport(
   }
 
   private static Node describe(
-      Session session,
+      SwarmSession session,
       Deployment deployment,
       ClusterStatusResponse status,
       int number,
@@ -132,7 +141,7 @@ public record StatusReport(
   }
 
   private static Map<String, String> drivers(
-      Session session, Deployment deployment, List<String> problems) {
+      SwarmSession session, Deployment deployment, List<String> problems) {
     Map<String, String> drivers = new LinkedHashMap<>();
     if (deployment.agent() == null) {
       problems.add("the volume driver is not deployed; run 'trivet swarm install'");

@@ -3,6 +3,17 @@ package dev.trivet.swarm;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.HostPrograms;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.Nodes;
+import dev.trivet.swarm.internal.Preflight;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -21,8 +32,9 @@ public final class Upgrade {
    * @param imageName empty for the default
    * @return the cluster's feature level afterwards
    */
-  public static int run(Session session, String imageName, boolean finalizes) {
-    Progress progress = session.progress();
+  public static int run(Session opened, String imageName, boolean finalizes) {
+    SwarmSession session = opened.internal();
+    Steps progress = session.progress();
     Deployment deployment = Deployment.require(session);
     HelperTask.removeAbandoned(session);
     Image next =

@@ -8,6 +8,8 @@ import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Server;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,10 +7,10 @@ import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.RepositorySetup;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.repository.RepositoryServices.Kind;
+import dev.trivet.swarm.internal.RepositoryServices.Kind;
+import dev.trivet.swarm.internal.operations.RepositorySetup;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,7 +41,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-      RepositorySetup setup = new RepositorySetup(session, kind);
+      RepositorySetup setup = new RepositorySetup(session.internal(), kind);
       if (removes) {
         setup.remove();
       } else {

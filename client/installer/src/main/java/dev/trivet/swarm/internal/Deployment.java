@@ -1,0 +1,174 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.SwarmNode;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the swarm holds of Trivet at one moment.
+ *
+ * @param nodes the node services that exist, by number
+ * @param secrets the names of all secrets
+ */
+public record Deployment(
+    List<SwarmNode> servers,
+    Map<Integer, Service> nodes,
+    @Nullable Service agent,
+    Set<String> secrets) {
+  public static final Deployment EMPTY = new Deployment(List.of(), Map.of(), null, Set.of());
+
+  /**
+   * The nodes of the stack file, which clients use as endpoints. Added nodes have higher numbers.
+   */
+  public static final List<Integer> NUMBERS = List.of(1, 2, 3);
+
+  /** The pattern of any node's number. */
+  public static final String NUMBER = "[1-9]\\d{0,2}";
+
+  public static final String STACK = "trivet";
+  public static final String DRIVER_STACK = "trivet-driver";
+  public static final String AGENT = DRIVER_STACK + "_agent";
+
+  /** The server label that pins a node, and the name of the volume driver. */
+  public static final String LABEL = "trivet";
+
+  public static final String DRIVER = "trivet";
+
+  /**
+   * The server label with an added node's address, by which an installation after an uninstallation
+   * finds it.
+   */
+  static final String ADDRESS_LABEL = "trivet.address";
+
+  static final int CLIENT_PORT = 2379;
+  static final int S3_PORT = 9000;
+  static final List<Integer> PORTS = List.of(CLIENT_PORT, 2380, 2381, S3_PORT);
+
+  // The files under /run/secrets of a node.
+  public static final String CA_FILE = "ca.pem";
+  public static final String CERTIFICATE_FILE = "node.pem";
+  static final String KEY_FILE = "node.key";
+
+  public static Deployment read(SwarmApi swarm) {
+    Map<String, Service> services =
+        swarm.services().stream().collect(Collectors.toMap(Service::name, service -> service));
+    Map<Integer, Service> nodes = new TreeMap<>();
+    String prefix = STACK + "_node-";
+    services.forEach(
+        (name, service) -> {
+          if (name.matches(prefix + NUMBER)) {
+            nodes.put(Integer.parseInt(name.substring(prefix.length())), service);
+          }
+        });
+    return new Deployment(swarm.nodes(), nodes, services.get(AGENT), swarm.secrets().keySet());
+  }
+
+  /**
+   * Reads a deployment that must exist.
+   *
+   * @throws TrivetException CHECK_FAILED unless the daemon is a manager and all three node services
+   *     exist
+   */
+  public static Deployment require(SwarmSession session) {
+    session.requireManager();
+    Deployment deployment = read(session.swarm());
+    if (!deployment.hasFirstNodes()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "this swarm has %d of Trivet's 3 node services; run 'trivet swarm install'"
+              .formatted(NUMBERS.stream().filter(deployment.nodes::containsKey).count()));
+    }
+    return deployment;
+  }
+
+  public static String serviceName(int number) {
+    return STACK + "_node-" + number;
+  }
+
+  public static String memberName(int number) {
+    return "n" + number;
+  }
+
+  public static String volumeName(int number) {
+    return STACK + "_data-" + number;
+  }
+
+  public static String endpointsOf(List<String> hosts) {
+    return hosts.stream().map(host -> host + ":" + CLIENT_PORT).collect(Collectors.joining(","));
+  }
+
+  public boolean hasFirstNodes() {
+    return nodes.keySet().containsAll(NUMBERS);
+  }
+
+  /** The numbers of all nodes that have a service, in order. */
+  public List<Integer> numbers() {
+    return nodes.keySet().stream().sorted().toList();
+  }
+
+  /** The address of each added node that has a labelled server but no service, by number. */
+  public Map<Integer, String> uninstalledNodes() {
+    Map<Integer, String> found = new TreeMap<>();
+    for (SwarmNode server : servers) {
+      if (server.label(LABEL).matches(NUMBER) && !server.label(ADDRESS_LABEL).isEmpty()) {
+        found.put(Integer.parseInt(server.label(LABEL)), server.label(ADDRESS_LABEL));
+      }
+    }
+    found.keySet().removeIf(number -> NUMBERS.contains(number) || nodes.containsKey(number));
+    return found;
+  }
+
+  public Service node(int number) {
+    return Objects.requireNonNull(nodes.get(number));
+  }
+
+  /** Any node, for the settings that all share. */
+  public Service anyNode() {
+    return nodes.values().iterator().next();
+  }
+
+  public String host(int number) {
+    return node(number).variable("TRIVET_HOST");
+  }
+
+  public List<String> hosts() {
+    return numbers().stream().map(this::host).toList();
+  }
+
+  /** Without a node, and without its server if that is down. */
+  public Deployment without(int number) {
+    Map<Integer, Service> others = new TreeMap<>(nodes);
+    others.remove(number);
+    return new Deployment(
+        servers.stream()
+            .filter(server -> !(server.isDown() && labelled(number).contains(server)))
+            .toList(),
+        others,
+        agent,
+        secrets);
+  }
+
+  public boolean hasTls() {
+    return !anyNode().secret(CA_FILE).isEmpty();
+  }
+
+  /** The servers with this node's label; there should be one. */
+  public List<SwarmNode> labelled(int number) {
+    return servers.stream()
+        .filter(server -> server.label(LABEL).equals(Integer.toString(number)))
+        .toList();
+  }
+
+  /** The servers on which the swarm starts tasks. */
+  public List<Server> usableServers() {
+    return servers.stream().filter(SwarmNode::isUsable).map(Server::of).toList();
+  }
+}

@@ -1,0 +1,113 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.Task;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** The state of the volume driver on each server, as its agent logs it. */
+public final class Drivers {
+  public static final String READY = "ready";
+
+  /** A driver that cannot hand over its mounts serves until no container uses them. */
+  public static final String OUTDATED = "old version, until no container there uses a volume";
+
+  private static final String LOG_PREFIX = "volume-agent: ";
+  private static final String ANNOUNCED = "the driver runs and is announced";
+
+  private final SwarmSession session;
+
+  public Drivers(SwarmSession session) {
+    this.session = session;
+  }
+
+  /** Lets the agents start on a server with the other image store. The running drivers stay. */
+  public void useFixedTag(Deployment deployment, Image image) {
+    Service agent = deployment.agent();
+    if (agent != null
+        && image.isByFixedTag()
+        && image.isSame(Image.of(agent))
+        && !agent.image().equals(image.reference())) {
+      session
+          .progress()
+          .change(
+              "name the volume drivers' image " + image.reference(),
+              () ->
+                  session
+                      .swarm()
+                      .update(
+                          Deployment.AGENT,
+                          service -> service.setImage(image.name(), image.reference())));
+    }
+  }
+
+  /** READY, OUTDATED or a problem, for each server on which the swarm starts tasks. */
+  public Map<Server, String> states() {
+    Service agent = session.swarm().service(Deployment.AGENT);
+    List<Task> tasks = session.swarm().tasks(agent);
+    Map<Server, String> states = new LinkedHashMap<>();
+    for (SwarmNode node : session.swarm().nodes()) {
+      if (node.isUsable()) {
+        List<Task> own =
+            tasks.stream()
+                .filter(task -> task.nodeId().equals(node.id()) && agent.isCurrent(task))
+                .toList();
+        states.put(Server.of(node), stateOf(node, own));
+      }
+    }
+    return states;
+  }
+
+  private String stateOf(SwarmNode node, List<Task> tasks) {
+    Optional<Task> running = tasks.stream().filter(Task::isRunning).findFirst();
+    if (running.isEmpty()) {
+      Optional<Task> telling =
+          tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
+      return "its agent is " + telling.map(Task::describe).orElse("not updated yet");
+    }
+    String last =
+        session.swarm().log(running.get(), 10).stream()
+            .filter(line -> line.startsWith(LOG_PREFIX))
+            .reduce((_, later) -> later)
+            .map(line -> line.substring(LOG_PREFIX.length()))
+            .orElse("its agent is starting");
+    if (!last.startsWith(ANNOUNCED)) {
+      return last;
+    }
+    // The scheduler reads this list, which a server refreshes every 20 seconds.
+    if (!node.hasVolumeDriver(Deployment.DRIVER)) {
+      return "the swarm has not seen the driver yet";
+    }
+    if (last.contains("no container here uses a volume")) {
+      return OUTDATED;
+    }
+    return last.equals(ANNOUNCED) ? READY : last;
+  }
+
+  /** Waits until the driver serves on these servers, and reports where an old one still does. */
+  public void await(Predicate<Server> servers) {
+    Map<Server, String> states = new LinkedHashMap<>();
+    session
+        .progress()
+        .await(
+            "the volume drivers are ready",
+            () -> {
+              states.clear();
+              states.putAll(states());
+              return states.entrySet().stream()
+                  .filter(
+                      state ->
+                          servers.test(state.getKey())
+                              && !Set.of(READY, OUTDATED).contains(state.getValue()))
+                  .map(state -> state.getKey() + ": " + state.getValue())
+                  .toList();
+            });
+    states.forEach(
+        (server, state) -> session.progress().say("volume driver on " + server + ": " + state));
+  }
+}

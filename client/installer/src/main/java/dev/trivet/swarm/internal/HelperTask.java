@@ -1,0 +1,83 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.Task;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * A busybox script in Trivet's image, run once on one server as a short-lived service. It reaches a
+ * server without ssh, and it is the only way to read a swarm secret.
+ */
+public final class HelperTask implements AutoCloseable {
+  static final String BUSYBOX = "/bin/busybox";
+  public static final String LABEL = "dev.trivet.helper";
+
+  private final SwarmSession session;
+  private final Service service;
+
+  /**
+   * Creates the service.
+   *
+   * @param customize adds to the task template
+   */
+  HelperTask(
+      SwarmSession session,
+      String serverId,
+      String image,
+      String script,
+      Consumer<Json> customize) {
+    this.session = session;
+    Json spec =
+        Json.object()
+            .put("Name", "trivet-helper-%08x".formatted(new SecureRandom().nextInt()))
+            .put("Labels", Map.of(LABEL, "true"));
+    Json task =
+        spec.child("TaskTemplate")
+            .put("RestartPolicy", Map.of("Condition", "none"))
+            .put("LogDriver", Map.of("Name", "json-file"))
+            .put("Placement", Map.of("Constraints", List.of("node.id == " + serverId)));
+    task.child("ContainerSpec")
+        .put("Image", image)
+        .put("Command", List.of(BUSYBOX, "sh", "-c", script))
+        .put("StopSignal", "SIGKILL");
+    customize.accept(task);
+    this.service = session.swarm().create(spec);
+  }
+
+  /** Removes the helpers of commands that were interrupted. */
+  public static void removeAbandoned(SwarmSession session) {
+    for (Service each : session.swarm().services()) {
+      if (each.json().has("Spec", "Labels", LABEL)) {
+        session.manager().delete("/services/" + each.id());
+      }
+    }
+  }
+
+  /** Waits until the task meets the condition or has ended. */
+  public Task await(String goal, Predicate<Task> condition) {
+    session
+        .progress()
+        .await(
+            goal,
+            () -> {
+              List<Task> tasks = session.swarm().tasks(service);
+              return tasks.stream().anyMatch(condition.or(Task::hasEnded))
+                  ? List.of()
+                  : List.of(
+                      service.name()
+                          + " is "
+                          + (tasks.isEmpty() ? "new" : tasks.getFirst().describe()));
+            });
+    return session.swarm().tasks(service).getFirst();
+  }
+
+  @Override
+  public void close() {
+    session.manager().delete("/services/" + service.id());
+  }
+}

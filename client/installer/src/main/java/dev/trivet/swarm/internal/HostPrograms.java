@@ -1,0 +1,124 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.SwarmNode;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Installs the scripts of {@code deploy/host} from the image: the wrapper and the firewall. */
+public final class HostPrograms {
+  private static final String PRELUDE =
+      """
+      set -e
+      b=/bin/busybox
+      copy() {
+        from=/opt/trivet/deploy/host/$1
+        [ -f $from ] || { echo "the image is too old to have $1"; exit 1; }
+        $b cp $from $2/.$1.new
+        $b chmod 755 $2/.$1.new
+        $b sync $2/.$1.new
+        $b mv $2/.$1.new $2/$1
+        $b sync $2
+      }
+      """;
+
+  private static final HostScript WRAPPER =
+      new HostScript(
+          PRELUDE
+              + """
+      if [ -e /host/trivet ] || [ -L /host/trivet ]; then
+        $b grep -qs "^# Installed by 'trivet swarm'" /host/trivet ||
+          { echo "/usr/local/bin/trivet is another program, and stays"; exit 1; }
+      fi
+      copy trivet /host
+      """,
+          Map.of("/host", "/usr/local/bin"),
+          List.of());
+
+  private static final HostScript FIREWALL_CHECK =
+      new HostScript(
+          "[ ! -e /host/trivet/firewall.state ] || echo installed",
+          Map.of("/host", "/etc"),
+          List.of());
+
+  private final SwarmSession session;
+  private final Image image;
+
+  public HostPrograms(SwarmSession session, Image image) {
+    this.session = session;
+    this.image = image;
+  }
+
+  /**
+   * Gives each manager the {@code trivet} command. The cluster works without it, so a failure is a
+   * warning.
+   */
+  public void installWrapper() {
+    for (SwarmNode node : session.swarm().nodes()) {
+      if (node.isManager() && node.isUsable()) {
+        Server server = Server.of(node);
+        try {
+          session
+              .progress()
+              .change(
+                  "install /usr/local/bin/trivet on " + server,
+                  () -> WRAPPER.run(session, server, image));
+        } catch (TrivetException e) {
+          session.progress().say("warning: " + e.getMessage());
+        }
+      }
+    }
+  }
+
+  /** Whether the manager has the firewall. All servers are then meant to have it. */
+  boolean hasFirewall() {
+    return image.nameOn(session.manager()).isPresent()
+        && FIREWALL_CHECK.direct(session.manager(), image).contains("installed");
+  }
+
+  /**
+   * Closes the public interfaces of these servers, and warns about the swarm's others. Call it
+   * before a server joins: where the swarm uses a public interface, this also admits the new
+   * server's address.
+   */
+  void installFirewall(List<Server> servers, Deployment deployment) {
+    List<Server> swarm = deployment.servers().stream().map(Server::of).toList();
+    String addresses =
+        Stream.concat(
+                Stream.concat(servers.stream(), swarm.stream()).map(Server::address),
+                deployment.hosts().stream())
+            .filter(SwarmSession::isAddress)
+            .distinct()
+            .collect(Collectors.joining(" "));
+    // The server's own iptables must write the rules, because it also does so at boot.
+    HostScript script =
+        new HostScript(
+            PRELUDE
+                + """
+        copy trivet-firewall /host/usr/local/sbin
+        $b chroot /host /usr/local/sbin/trivet-firewall install %s
+        """
+                    .formatted(addresses),
+            Map.of("/host", "/"),
+            List.of("CAP_NET_ADMIN"));
+    Steps progress = session.progress();
+    for (Server server : servers) {
+      progress.change(
+          "install the firewall on " + server,
+          () ->
+              script
+                  .run(session, server, image)
+                  .forEach(line -> progress.say(server + ": " + line)));
+    }
+    swarm.stream()
+        .filter(other -> servers.stream().noneMatch(server -> Placement.isSame(server, other)))
+        .forEach(
+            other ->
+                progress.say(
+                    "warning: the firewall of "
+                        + other
+                        + " was not set up or updated; run 'trivet swarm install' once it is ready"));
+  }
+}

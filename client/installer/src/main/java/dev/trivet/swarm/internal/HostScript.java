@@ -1,0 +1,98 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Task;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A busybox script that runs in a server's network namespace, in a container of Trivet's image that
+ * is removed afterwards.
+ *
+ * @param mounts the server's directory for each path in the container
+ * @param capabilities besides Docker's default ones
+ */
+record HostScript(String text, Map<String, String> mounts, List<String> capabilities) {
+  private static final int MAX_LINES = 10_000;
+
+  /**
+   * Runs the script through the swarm if that saves an ssh connection, and returns its output.
+   *
+   * @throws TrivetException DOCKER_FAILED if the script fails or the server lacks the image
+   */
+  List<String> run(SwarmSession session, Server server, Image image) {
+    Optional<List<String>> output =
+        session.isDirect(server) ? Optional.empty() : throughSwarm(session, server, image);
+    return output.orElseGet(() -> direct(session.daemonOf(server), image));
+  }
+
+  /** Through the server's own daemon, which must have the image. */
+  List<String> direct(Daemon daemon, Image image) {
+    Json request =
+        Json.object()
+            .put("Image", image.nameOn(daemon).orElse(image.reference()))
+            .put("Entrypoint", List.of(HelperTask.BUSYBOX, "sh", "-c", text))
+            .put("Labels", Map.of(HelperTask.LABEL, "true"));
+    request
+        .child("HostConfig")
+        .put("NetworkMode", "host")
+        .put("Mounts", binds())
+        .put("CapAdd", capabilities)
+        .put("Tmpfs", Map.of("/var/lib/trivet", ""))
+        .put("LogConfig", Map.of("Type", "json-file"));
+    String container = "/containers/" + daemon.post("/containers/create", request).text("Id");
+    try {
+      daemon.require("POST", container + "/start", null);
+      long code = daemon.require("POST", container + "/wait", null).json().number("StatusCode");
+      String output = daemon.require("GET", container + "/logs?stdout=1&stderr=1", null).output();
+      if (code != 0) {
+        throw failure(daemon.address(), "exit code " + code, output.lines().toList());
+      }
+      return output.lines().toList();
+    } finally {
+      daemon.delete(container + "?force=1&v=1");
+    }
+  }
+
+  /** Through the swarm. Empty if the server does not have the image and cannot pull it. */
+  Optional<List<String>> throughSwarm(SwarmSession session, Server server, Image image) {
+    try (HelperTask helper =
+        new HelperTask(
+            session,
+            server.id(),
+            image.reference(),
+            text,
+            task ->
+                task.put("Networks", List.of(Map.of("Target", "host")))
+                    .child("ContainerSpec")
+                    .put("Mounts", binds())
+                    .put("CapabilityAdd", capabilities))) {
+      Task task = helper.await("a script has run on " + server, Task::hasEnded);
+      if (task.describe().contains("No such image")) {
+        return Optional.empty();
+      }
+      if (!task.state().equals("complete")) {
+        boolean hasRun = task.describe().contains("non-zero exit");
+        throw failure(
+            server, task.describe(), hasRun ? session.swarm().log(task, MAX_LINES) : List.of());
+      }
+      return Optional.of(session.swarm().log(task, MAX_LINES));
+    }
+  }
+
+  private List<Map<String, String>> binds() {
+    return mounts.entrySet().stream()
+        .map(mount -> Map.of("Type", "bind", "Source", mount.getValue(), "Target", mount.getKey()))
+        .toList();
+  }
+
+  private static TrivetException failure(Object server, String state, List<String> output) {
+    return ErrorCode.DOCKER_FAILED.exception(
+        "a script failed on %s: %s"
+            .formatted(server, output.isEmpty() ? state : String.join("; ", output)));
+  }
+}

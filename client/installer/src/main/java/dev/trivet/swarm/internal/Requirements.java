@@ -1,0 +1,118 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.swarm.docker.Json;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What Trivet needs of a server. Each problem is a phrase that follows the server's name. */
+final class Requirements {
+  /** A server that is sold with 1 GB reports a little less. */
+  private static final long MIN_MEMORY_BYTES = 900L << 20;
+
+  private static final long MIN_FREE_BYTES = 2L << 30;
+  static final List<Integer> SWARM_PORTS = List.of(2377, 7946);
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
+
+  private Requirements() {}
+
+  /**
+   * Checks what Docker reports, as the daemon's info or as the swarm's description of the server.
+   *
+   * @param architecture of the image; empty if it may have several
+   */
+  static List<String> ofEngine(Json report, String architecture) {
+    List<String> problems = new ArrayList<>();
+    boolean isInfo = report.has("ServerVersion");
+    String version = isInfo ? report.text("ServerVersion") : report.text("Engine", "EngineVersion");
+    String system = isInfo ? report.text("OSType") : report.text("Platform", "OS");
+    String machine = isInfo ? report.text("Architecture") : report.text("Platform", "Architecture");
+    long memory = isInfo ? report.number("MemTotal") : report.number("Resources", "MemoryBytes");
+    if (isOlder(version, 20, 10)) {
+      problems.add("runs Docker " + version + "; install 20.10 or later");
+    }
+    if (!system.equals("linux")) {
+      problems.add("runs " + system + "; Trivet needs Linux");
+    }
+    if (!architecture.isEmpty()
+        && !machine.replace("x86_64", "amd64").replace("aarch64", "arm64").equals(architecture)) {
+      problems.add("is " + machine + ", but the image is for " + architecture);
+    }
+    if (memory < MIN_MEMORY_BYTES) {
+      problems.add("has %d MiB of memory; it needs at least 1 GB".formatted(memory >> 20));
+    }
+    return problems;
+  }
+
+  /** Checks the daemon's configuration, which only its own info shows. */
+  static List<String> ofConfiguration(Json info) {
+    List<String> problems = new ArrayList<>();
+    String remedy = " from /etc/docker/daemon.json and restart Docker";
+    if (!info.text("Swarm", "LocalNodeState").equals("active")) {
+      if (info.flag("LiveRestoreEnabled")) {
+        problems.add("uses live-restore, which swarm rejects; remove 'live-restore'" + remedy);
+      }
+      if (info.text("FirewallBackend", "Driver").startsWith("nftables")) {
+        problems.add(
+            "uses Docker's nftables backend, which swarm rejects; remove 'firewall-backend'"
+                + remedy);
+      }
+    }
+    if (info.text("DockerRootDir").startsWith("/var/snap/")) {
+      problems.add(
+          "runs Docker as a snap, which confines the volume driver; install docker-ce or docker.io instead");
+    }
+    if (info.texts("SecurityOptions").contains("name=userns")) {
+      problems.add(
+          "remaps user ids, which keeps the driver's agent from Docker's socket; remove 'userns-remap'"
+              + remedy);
+    }
+    return problems;
+  }
+
+  /** Checks what the probe found. The ports and the disk matter only where a node will be added. */
+  static List<String> ofHost(Server server, HostFacts facts, boolean getsNode) {
+    List<String> problems = new ArrayList<>();
+    // FUSE protocol 7.31. The 4.18 of Red Hat Enterprise Linux 8 has it too.
+    if (isOlder(facts.kernel(), 5, 2) && !facts.kernel().contains(".el8")) {
+      problems.add("runs Linux " + facts.kernel() + "; volumes need 5.2 or later");
+    }
+    if (!facts.hasFuse()) {
+      problems.add("has no /dev/fuse; run 'modprobe fuse' there");
+    }
+    if (getsNode && facts.freeBytes() < MIN_FREE_BYTES) {
+      problems.add(
+          "has %d MiB free for Docker's data; a node needs at least 2 GiB"
+              .formatted(facts.freeBytes() >> 20));
+    }
+    if (server.node() == null && !facts.addresses().contains(server.address())) {
+      problems.add(
+          "is not an address of the server that its Docker daemon runs on; use the address of a network interface");
+    }
+    Stream.of(
+            getsNode ? Deployment.PORTS : List.<Integer>of(),
+            server.node() == null ? SWARM_PORTS : List.<Integer>of())
+        .flatMap(List::stream)
+        .filter(facts.ports()::contains)
+        .forEach(
+            port ->
+                problems.add(
+                    "already uses port "
+                        + port
+                        + "; stop the process that 'ss -ltnp' shows there"));
+    return problems;
+  }
+
+  /** A development build has no number, and passes. */
+  private static boolean isOlder(String version, int major, int minor) {
+    Matcher found = VERSION.matcher(version);
+    return found.lookingAt()
+        && Arrays.compare(
+                new int[] {Integer.parseInt(found.group(1)), Integer.parseInt(found.group(2))},
+                new int[] {major, minor})
+            < 0;
+  }
+}

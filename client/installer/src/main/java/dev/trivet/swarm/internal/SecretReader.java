@@ -1,0 +1,73 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.Task;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads swarm secrets, which Docker gives only to services. A helper on the manager mounts them,
+ * and they are read through an exec stream, which Docker does not log.
+ */
+public final class SecretReader {
+  private SecretReader() {}
+
+  /** Returns the content of those secrets that exist, by name. */
+  public static Map<String, String> read(
+      SwarmSession session, String image, Collection<String> names) {
+    Map<String, String> ids = session.swarm().secrets();
+    ids.keySet().retainAll(names);
+    if (ids.isEmpty()) {
+      return Map.of();
+    }
+    List<Json> mounts = new ArrayList<>();
+    ids.forEach(
+        (name, id) ->
+            mounts.add(
+                Json.object()
+                    .put("SecretID", id)
+                    .put("SecretName", name)
+                    .put("File", Map.of("Name", name, "UID", "0", "GID", "0", "Mode", 0400))));
+    String managerId = session.managerId();
+    if (!new SwarmNode(session.manager().get("/nodes/" + managerId)).isUsable()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "this manager is drained, paused or not ready, so it cannot read Trivet's secrets; use another manager");
+    }
+    try (HelperTask helper =
+        new HelperTask(
+            session,
+            managerId,
+            image,
+            "exec " + HelperTask.BUSYBOX + " sleep 120",
+            task -> task.child("ContainerSpec").put("Secrets", mounts))) {
+      Task task = helper.await("Trivet's secrets can be read", Task::isRunning);
+      if (!task.isRunning()) {
+        throw ErrorCode.DOCKER_FAILED.exception(
+            "cannot read Trivet's secrets on this manager: the helper task is " + task.describe());
+      }
+      String container = task.json().text("Status", "ContainerStatus", "ContainerID");
+      Map<String, String> contents = new HashMap<>();
+      ids.keySet().forEach(name -> contents.put(name, cat(session.manager(), container, name)));
+      return contents;
+    }
+  }
+
+  private static String cat(Daemon daemon, String container, String name) {
+    Json command =
+        Json.object()
+            .put("AttachStdout", true)
+            .put("Cmd", List.of(HelperTask.BUSYBOX, "cat", "/run/secrets/" + name));
+    String exec = "/exec/" + daemon.post("/containers/" + container + "/exec", command).text("Id");
+    String content = daemon.require("POST", exec + "/start", Json.object()).output();
+    if (content.isEmpty() || daemon.get(exec + "/json").number("ExitCode") != 0) {
+      throw ErrorCode.DOCKER_FAILED.exception("cannot read the secret " + name);
+    }
+    return content;
+  }
+}

@@ -1,0 +1,177 @@
+package dev.trivet.swarm.internal;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.SwarmNode;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** Creates the swarm, adds servers to it and tunes it. */
+public final class SwarmSetup {
+  /**
+   * The swarm gives up on a server after three heartbeats, and each is 0.5 s longer or shorter at
+   * random. With 1 s, a server that stalls for one second could lose all its tasks.
+   */
+  private static final Duration HEARTBEAT = Duration.ofSeconds(2);
+
+  private static final int PORT = 2377;
+
+  private final SwarmSession session;
+
+  public SwarmSetup(SwarmSession session) {
+    this.session = session;
+  }
+
+  public void create(String address, Collection<String> addressesInUse) {
+    Json request =
+        Json.object()
+            .put("ListenAddr", address + ":" + PORT)
+            .put("AdvertiseAddr", address + ":" + PORT)
+            .put("DefaultAddrPool", List.of(overlayPool(addressesInUse)))
+            .put("SubnetSize", 24);
+    session
+        .progress()
+        .change(
+            "create a swarm on " + address, () -> session.manager().post("/swarm/init", request));
+  }
+
+  /**
+   * Docker's default pool starts at 10.0.0.0, which hides servers with such addresses from
+   * services.
+   */
+  static String overlayPool(Collection<String> addressesInUse) {
+    return IntStream.rangeClosed(200, 255)
+        .mapToObj(second -> "10." + second + ".")
+        .filter(prefix -> addressesInUse.stream().noneMatch(address -> address.startsWith(prefix)))
+        .findFirst()
+        .orElse("10.199.")
+        .concat("0.0/16");
+  }
+
+  /** Adds a server, as a manager while there are fewer than three. */
+  public void join(Server server) {
+    session
+        .progress()
+        .change(
+            "add " + server + " to the swarm",
+            () -> {
+              List<SwarmNode> managers =
+                  session.swarm().nodes().stream().filter(SwarmNode::isManager).toList();
+              String role = managers.size() < 3 ? "Manager" : "Worker";
+              String remote =
+                  session
+                      .manager()
+                      .get("/nodes/" + session.managerId())
+                      .text("ManagerStatus", "Addr");
+              Json request =
+                  Json.object()
+                      .put("ListenAddr", server.address() + ":" + PORT)
+                      .put("AdvertiseAddr", server.address() + ":" + PORT)
+                      .put("RemoteAddrs", List.of(remote))
+                      .put("JoinToken", session.manager().get("/swarm").text("JoinTokens", role));
+              Daemon.Reply reply = session.daemonOf(server).send("POST", "/swarm/join", request);
+              if (!reply.isOk()) {
+                throw ErrorCode.DOCKER_FAILED.exception(
+                    "%s cannot join the swarm at %s; is that port open in the firewall? Docker says: %s"
+                        .formatted(server, remote, reply.message()));
+              }
+              session
+                  .progress()
+                  .await(
+                      server + " is ready",
+                      () -> nodeOf(server).isUsable() ? List.of() : List.of("it is not"));
+            });
+  }
+
+  /** The swarm's description of a server, which may have joined only now. */
+  public SwarmNode nodeOf(Server server) {
+    String id =
+        server.node() == null
+            ? session.daemonOf(server).get("/info").text("Swarm", "NodeID")
+            : server.id();
+    return new SwarmNode(session.manager().get("/nodes/" + id));
+  }
+
+  public void label(Server server, int number) {
+    SwarmNode node = server.node();
+    Map<String, String> labels = new HashMap<>(Map.of(Deployment.LABEL, Integer.toString(number)));
+    if (!Deployment.NUMBERS.contains(number)) {
+      labels.put(Deployment.ADDRESS_LABEL, server.address());
+    }
+    if (node == null
+        || !labels.keySet().stream().allMatch(name -> node.label(name).equals(labels.get(name)))) {
+      session
+          .progress()
+          .change(
+              "label %s with trivet=%d".formatted(server, number),
+              () ->
+                  session
+                      .swarm()
+                      .updateNode(
+                          nodeOf(server).id(), spec -> labels.forEach(spec.child("Labels")::put)));
+    }
+  }
+
+  public void unlabel(SwarmNode node) {
+    session
+        .progress()
+        .change(
+            "remove the label trivet from " + Server.of(node),
+            () ->
+                session
+                    .swarm()
+                    .updateNode(
+                        node.id(),
+                        spec ->
+                            List.of(Deployment.LABEL, Deployment.ADDRESS_LABEL)
+                                .forEach(spec.child("Labels")::remove)));
+  }
+
+  /** A shorter heartbeat stays as it is. */
+  void shortenHeartbeat() {
+    if (!session.hasSwarm()
+        || session.manager().get("/swarm").number("Spec", "Dispatcher", "HeartbeatPeriod")
+            > HEARTBEAT.toNanos()) {
+      session
+          .progress()
+          .change(
+              "set the swarm's heartbeat to "
+                  + HEARTBEAT.toSeconds()
+                  + " s, so that it notices a lost server sooner",
+              () ->
+                  session
+                      .swarm()
+                      .updateSwarm(
+                          spec ->
+                              spec.child("Dispatcher")
+                                  .put("HeartbeatPeriod", HEARTBEAT.toNanos())));
+    }
+  }
+
+  /** Removes a server that is down. A manager must be demoted first. */
+  public void remove(SwarmNode node) {
+    session
+        .progress()
+        .change(
+            "remove " + Server.of(node) + ", which is down, from the swarm",
+            () -> {
+              // After --force-new-cluster, a former manager has no status and cannot be demoted.
+              if (!node.json().text("ManagerStatus", "Addr").isEmpty()) {
+                session.swarm().updateNode(node.id(), spec -> spec.put("Role", "worker"));
+              }
+              session
+                  .progress()
+                  .await(
+                      "the swarm has demoted it",
+                      () -> {
+                        session.manager().delete("/nodes/" + node.id() + "?force=1");
+                        return List.of();
+                      });
+            });
+  }
+}
