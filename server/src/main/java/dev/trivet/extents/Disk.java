@@ -20,6 +20,12 @@ final class Disk {
   /** The capacity of the buffers of {@link #withBuffer}. */
   static final int BUFFER_BYTES = 256 << 10;
 
+  /**
+   * The longest direct write while commits arrive. A sync makes several requests to the device, and
+   * each of them waits for the write that is ahead of it.
+   */
+  static final int STEP_BYTES = 128 << 10;
+
   private final DiskThreads operations = new DiskThreads(8);
 
   /** Syncs have their own limit, because an fsync may take a second and must not block reads. */
@@ -94,15 +100,27 @@ final class Disk {
     return syncs.start(task);
   }
 
-  /** Runs a write that bypasses the page cache. */
-  void writeDirect(Task task) throws IOException {
+  /** A file that is written without the page cache. */
+  @FunctionalInterface
+  interface DirectFile {
+    void write(ByteBuffer bytes, long offset) throws IOException;
+  }
+
+  /** Writes aligned bytes, in small steps while commits arrive. */
+  void writeDirect(DirectFile file, ByteBuffer bytes, long offset) throws IOException {
     if (!priority.isServingCommits()) {
-      directWrites.run(task);
+      directWrites.run(() -> file.write(bytes, offset));
       return;
     }
     onlyWrite.acquireUninterruptibly();
     try {
-      directWrites.run(task);
+      directWrites.run(
+          () -> {
+            for (int done = 0; done < bytes.remaining(); done += STEP_BYTES) {
+              int length = Math.min(STEP_BYTES, bytes.remaining() - done);
+              file.write(bytes.slice(bytes.position() + done, length), offset + done);
+            }
+          });
     } finally {
       onlyWrite.release();
     }

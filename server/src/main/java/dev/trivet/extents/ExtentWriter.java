@@ -251,7 +251,7 @@ final class ExtentWriter implements AutoCloseable {
     // A small extent stays in the page cache, from which it is often read soon.
     boolean isLarge = size + bytes.remaining() >= ExtentFrames.MAX_DATA_BYTES;
     if (isLarge && DirectWriter.isAligned(bytes, offset)) {
-      disk.writeDirect(() -> file.write(bytes, offset));
+      disk.writeDirect(file::write, bytes, offset);
     } else {
       disk.writeCached(() -> writeCached(bytes, offset));
     }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.state.entry.ExtentId;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
@@ -35,7 +37,8 @@ final class CommitsFirstTest {
                 () ->
                     start(
                         () -> {
-                          disk.writeDirect(done::acquireUninterruptibly);
+                          disk.writeDirect(
+                              (_, _) -> done.acquireUninterruptibly(), ByteBuffer.allocate(1), 0);
                           return true;
                         }))
             .limit(3)
@@ -51,6 +54,31 @@ final class CommitsFirstTest {
     done.release(3);
     await().until(() -> writers.stream().noneMatch(Thread::isAlive));
     assertThat(done.availablePermits()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLargeWriteIsDividedOnlyWhileCommitsArrive(boolean hasCommits) throws Exception {
+    if (hasCommits) {
+      disk.priority.noteCommit();
+    }
+    int length = 2 * Disk.STEP_BYTES + 4096;
+    ByteBuffer source = ByteBuffer.allocate(4096 + length).position(4096);
+    new Random(1).nextBytes(source.array());
+    ByteBuffer file = ByteBuffer.allocate(8192 + length).position(8192);
+    List<Integer> lengths = new ArrayList<>();
+
+    disk.writeDirect(
+        (bytes, offset) -> {
+          lengths.add(bytes.remaining());
+          file.put((int) offset, bytes, bytes.position(), bytes.remaining());
+        },
+        source,
+        8192);
+
+    assertThat(file).isEqualTo(source);
+    assertThat(lengths)
+        .isEqualTo(hasCommits ? List.of(Disk.STEP_BYTES, Disk.STEP_BYTES, 4096) : List.of(length));
   }
 
   @Test
