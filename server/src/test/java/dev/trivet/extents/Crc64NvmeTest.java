@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.extents.io.Crc64Nvme;
+import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,11 @@ final class Crc64NvmeTest {
     int at = 0;
     while (at < bytes.length) {
       int step = Math.min(bytes.length - at, random.nextInt(40));
-      cut.update(bytes, at, step);
+      if (random.nextBoolean()) {
+        cut.update(bytes, at, step);
+      } else {
+        cut.update(ByteBuffer.wrap(bytes, at, step));
+      }
       at += step;
     }
 
