@@ -1030,6 +1030,15 @@ public enum ErrorCode {
       1,
       Effect.REJECTED,
       "unmount it there; if that server is down, wait for the mount's session to expire"),
+  INODE_DELEGATED(
+      Status.Code.FAILED_PRECONDITION,
+      "the file is delegated to another mount",
+      "OperationAborted",
+      409,
+      Errno.EAGAIN,
+      1,
+      Effect.REJECTED,
+      "retry when that mount has returned it"),
   SESSION_EXPIRED(
       Status.Code.FAILED_PRECONDITION,
       "the session is over: this mount is fenced",

@@ -1,5 +1,6 @@
 package dev.trivet.client;
 
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.volumes.VolumeSnapshots;
@@ -66,12 +67,12 @@ public final class Volumes {
   /**
    * Like {@link #create(String, long, boolean)}, with every option.
    *
-   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} below
+   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} or delegated sharing below
    *     feature level 7, or UNIMPLEMENTED if the node does not know that level
    */
   public VolumeRecord create(CreateVolumeRequest request) {
     requireQuota(request.getQuotaBytes());
-    if (request.hasRoot()) {
+    if (request.hasRoot() || request.getSharing() == Sharing.SHARING_DELEGATED) {
       return attempts.writeOnce(VolumesGrpc.getCreateVolumeWithRootMethod(), request).getVolume();
     }
     var method =

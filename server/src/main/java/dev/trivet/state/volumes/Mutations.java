@@ -222,7 +222,7 @@ public final class Mutations {
       case SET_XATTR -> XattrOperations.set(volume, operation.getSetXattr());
       case RELEASE -> FileOperations.release(volume, operation.getRelease());
       case RESERVE_INODES -> NameOperations.reserveInodes(volume, operation.getReserveInodes());
-      case KIND_NOT_SET -> throw unknown(volume, operation);
+      case OFFER_INODES, CLAIM_INODES, RETURN_INODES, UNLOCK, KIND_NOT_SET -> throw unknown(volume, operation);
     };
   }
 

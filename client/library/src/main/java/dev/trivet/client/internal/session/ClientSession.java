@@ -242,8 +242,7 @@ public class ClientSession implements AutoCloseable {
       SessionGrant grant =
           SessionGrant.renew(
               channel,
-              record.getSessionId(),
-              terms,
+              SessionGrant.renewal(record.getSessionId(), terms, lastGrant.canDelegate()),
               SessionGrant.options(renewals, limit),
               clock::now);
       lastGrant = grant;

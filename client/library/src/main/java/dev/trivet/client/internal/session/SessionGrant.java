@@ -26,10 +26,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sentNanos the monotonic clock before the request was sent
  * @param terms the lease to ask for in renewals; null for none
+ * @param canDelegate as in the request that opened the session; every renewal repeats it
  */
-public record SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
+public record SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
+
+  /** The grant of a session without delegations. */
+  public SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
+    this(response, sentNanos, terms, /* canDelegate= */ false);
+  }
 
   /**
    * Starts a request. The id is chosen here, so that a retry after a lost response finds its own
@@ -67,11 +73,10 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
         return isRetry
             ? renew(
                 channel,
-                opened.getSession().getSessionId(),
-                terms,
+                renewal(opened.getSession().getSessionId(), terms, request.getCanDelegate()),
                 options(route, attempt),
                 nanoTime)
-            : new SessionGrant(opened, sent, terms);
+            : new SessionGrant(opened, sent, terms, request.getCanDelegate());
       } catch (TrivetException e) {
         // The session that an earlier attempt opened may have expired before it was renewed.
         boolean isRetried = e.code().isTransient() || e.code() == ErrorCode.SESSION_EXPIRED;
@@ -90,10 +95,17 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
    */
   public static SessionGrant resume(
       Channel channel, long sessionId, LeaseTerms terms, LongSupplier nanoTime) {
+    return resume(channel, sessionId, terms, /* canDelegate= */ false, nanoTime);
+  }
+
+  /** As the other, for a process that may follow the protocol of delegations. */
+  public static SessionGrant resume(
+      Channel channel, long sessionId, LeaseTerms terms, boolean canDelegate, LongSupplier nanoTime) {
+    RenewSessionRequest request = renewal(sessionId, terms, canDelegate);
     Route route = new Route();
     while (true) {
       try {
-        return renew(channel, sessionId, terms, options(route, RESUME_ATTEMPT), nanoTime);
+        return renew(channel, request, options(route, RESUME_ATTEMPT), nanoTime);
       } catch (TrivetException e) {
         if (!SessionRetries.isRetried(e.code()) && !SessionRetries.isLockout(e.code())) {
           throw e;
@@ -107,21 +119,20 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
     return CallOptions.DEFAULT.withDeadlineAfter(limit).withOption(Route.OPTION, route);
   }
 
-  static SessionGrant renew(
-      Channel channel,
-      long sessionId,
-      @Nullable LeaseTerms terms,
-      CallOptions options,
-      LongSupplier nanoTime) {
+  static RenewSessionRequest renewal(long sessionId, @Nullable LeaseTerms terms, boolean canDelegate) {
     RenewSessionRequest.Builder request = RenewSessionRequest.newBuilder().setSessionId(sessionId);
     if (terms != null) {
       request.setLease(terms);
     }
+    return request.setCanDelegate(canDelegate).build();
+  }
+
+  static SessionGrant renew(Channel channel, RenewSessionRequest request, CallOptions options, LongSupplier nanoTime) {
     long sent = nanoTime.getAsLong();
     return new SessionGrant(
-        call(channel, VolumesGrpc.getRenewSessionMethod(), request.build(), options),
+        call(channel, VolumesGrpc.getRenewSessionMethod(), request, options),
         sent,
-        terms == null ? null : terms.toBuilder().clearResumption().build());
+        request.hasLease() ? request.getLease().toBuilder().clearResumption().build() : null, request.getCanDelegate());
   }
 
   private static <Q> SessionResponse call(

@@ -1,0 +1,32 @@
+package dev.trivet.posix.internal;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The limits of delegations, and the rejection that names a delegated inode. */
+public final class DelegationRules {
+  /** The most inodes in one offer or recall, and the most ranges in one return. */
+  public static final int MAX_AT_ONCE = 1024;
+
+  /** The text is part of the protocol, because a stored rejection has only a code and a text. */
+  private static final String PREFIX = "another mount owns inode ";
+
+  private static final Pattern REJECTION = Pattern.compile(PREFIX + "([0-9]+)");
+
+  private DelegationRules() {}
+
+  /** The rejection of a request that needs another mount's inode. */
+  public static TrivetException delegated(long inode) {
+    return ErrorCode.INODE_DELEGATED.exception(PREFIX + Long.toUnsignedString(inode));
+  }
+
+  /** The inode that a rejection from {@link #delegated} names. */
+  public static long delegatedInode(TrivetException rejection) {
+    Matcher matcher = REJECTION.matcher(String.valueOf(rejection.getMessage()));
+    if (!matcher.find()) {
+      throw new IllegalArgumentException("the rejection names no delegated inode", rejection);
+    }
+    return Long.parseUnsignedLong(matcher.group(1));
+  }
+}
