@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param index the applied index
  * @param lastEpoch the highest epoch that has been opened
- * @param unclosed by volume id
+ * @param unclosed by epoch
  */
 public record AppliedJournals(long index, long lastEpoch, Map<Long, JournalRecord> unclosed) {
   /** Null unless this epoch is open or sealed. */
   public @Nullable JournalRecord find(long volumeId, long epoch) {
-    JournalRecord journal = unclosed.get(volumeId);
-    return journal != null && journal.getEpoch() == epoch ? journal : null;
+    JournalRecord journal = unclosed.get(epoch);
+    return journal != null && journal.getVolumeId() == volumeId ? journal : null;
   }
 
   public static AppliedJournals in(Rows rows) {
@@ -31,7 +31,7 @@ public record AppliedJournals(long index, long lastEpoch, Map<Long, JournalRecor
         Store.appliedIn(rows).index(),
         Counter.JOURNAL_EPOCH.in(rows),
         Journals.unclosed(rows).stream()
-            .collect(Collectors.toUnmodifiableMap(JournalRecord::getVolumeId, journal -> journal)));
+            .collect(Collectors.toUnmodifiableMap(JournalRecord::getEpoch, journal -> journal)));
   }
 
   /** Reads the store only after it has applied another entry. Thread-safe, and never goes back. */

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 
 /**
  * Closes all journals from the segments of one stopped node, for {@code trivet cluster recover}.
- * Each volume gets a prefix of its entries, which may lack those that only other nodes had.
+ * Each mount keeps a prefix of its entries, which may lack those that only other nodes had.
  *
  * <p>The prefix ends before an entry whose extent this node should hold and does not. An extent of
  * another partition becomes missing, as the committed ones do, until its holders rejoin.

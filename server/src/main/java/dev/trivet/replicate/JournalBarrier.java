@@ -52,16 +52,22 @@ public final class JournalBarrier {
         .build();
   }
 
-  /** Closes a journal that this node's store has shown. Its mount may open another at once. */
-  public void close(JournalRecord journal) {
-    if (journal.getState() == JournalRecord.State.OPEN) {
-      propose(seal(journal, /* force= */ false));
+  /** Closes journals that this node's store has shown. Their mounts may open others at once. */
+  public void close(List<JournalRecord> journals) {
+    for (JournalRecord journal : journals) {
+      if (journal.getState() == JournalRecord.State.OPEN) {
+        propose(seal(journal, /* force= */ false));
+      }
     }
     long began = System.nanoTime();
+    journals.forEach(journal -> awaitClosed(journal, began));
+  }
+
+  private void awaitClosed(JournalRecord journal, long began) {
     while (true) {
       try (ReadView view = store.view()) {
-        JournalRecord current = Journals.unclosed(view, journal.getVolumeId());
-        if (current == null || current.getEpoch() != journal.getEpoch()) {
+        JournalRecord current = Journals.unclosed(view, journal.getVolumeId(), journal.getEpoch());
+        if (current == null) {
           return;
         }
         requireTimeLeft(began, view, current);

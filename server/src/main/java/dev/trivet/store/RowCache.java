@@ -21,6 +21,8 @@ final class RowCache implements Rows {
           Table.VOLUME,
           Table.SESSION,
           Table.SESSION_ANSWER,
+          Table.VOLUME_MOUNTS,
+          Table.DELEGATION,
           Table.INODE,
           Table.EXTENT);
 

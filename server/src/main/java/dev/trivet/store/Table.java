@@ -65,7 +65,9 @@ public enum Table {
   /** Volume and inode that has no link any more but is held open. */
   ORPHAN(25, "orphan", Kind.REPLICATED),
   SESSION(26, "session", Kind.REPLICATED),
-  /** Whether it is closed, and volume id, to the volume's journal. From feature level 4 on. */
+  /**
+   * Whether it is closed, volume id and perhaps session id, to a journal. From feature level 4 on.
+   */
   JOURNAL(110, "journal", Kind.REPLICATED),
   /** Id of a shared volume to its mounts. */
   VOLUME_MOUNTS(100, "volume-mounts", Kind.REPLICATED),
@@ -73,6 +75,8 @@ public enum Table {
   VOLUME_CHANGE(101, "volume-change", Kind.REPLICATED),
   /** Volume, session and inode to the ranges that a mount has locked. */
   FILE_LOCK(102, "file-lock", Kind.REPLICATED),
+  /** The inodes that the mounts of shared volumes own. From feature level 7 on. */
+  DELEGATION(103, "delegation", Kind.REPLICATED),
   /** Session id to its last numbered mutation and the response. */
   SESSION_ANSWER(27, "session-answer", Kind.REPLICATED),
   /** Volume data to remove in steps: volume, kind and number to the position at which to resume. */

@@ -144,7 +144,7 @@ final class JournalRulesTest {
     VolumeRecord volume = machine.read(rows -> VolumeView.requireVolume(rows, "v"));
     assertThat(volume.getSessionId()).isZero();
     assertThat(volume.getInodeCount()).isEqualTo(1);
-    boolean hasRow = machine.read(rows -> Journals.find(rows, volume.getId()) != null);
+    boolean hasRow = machine.read(rows -> !Journals.all(rows, volume.getId()).isEmpty());
     assertThat(hasRow).isFalse();
   }
 

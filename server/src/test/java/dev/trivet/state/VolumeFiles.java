@@ -100,7 +100,8 @@ final class VolumeFiles {
       }
       case ALLOCATE, PUNCH_HOLE, COPY_RANGE, SET_XATTR ->
           throw new IllegalArgumentException("covered by FileContentModelTest");
-      case RESERVE_INODES, OFFER_INODES, CLAIM_INODES, RETURN_INODES, UNLOCK -> throw new IllegalArgumentException("not generated");
+      case RESERVE_INODES, OFFER_INODES, CLAIM_INODES, RETURN_INODES ->
+          throw new IllegalArgumentException("not generated");
       case KIND_NOT_SET -> throw ErrorCode.INVALID_ARGUMENT.exception();
     };
   }

@@ -1,6 +1,5 @@
 package dev.trivet.client;
 
-import dev.trivet.proto.log.Sharing;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.volumes.VolumeSnapshots;
@@ -14,6 +13,7 @@ import dev.trivet.proto.api.ListVolumesResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.PurgeTrash;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -67,8 +67,8 @@ public final class Volumes {
   /**
    * Like {@link #create(String, long, boolean)}, with every option.
    *
-   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} or delegated sharing below
-   *     feature level 7, or UNIMPLEMENTED if the node does not know that level
+   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} or delegated
+   *     sharing below feature level 7, or UNIMPLEMENTED if the node does not know that level
    */
   public VolumeRecord create(CreateVolumeRequest request) {
     requireQuota(request.getQuotaBytes());

@@ -1,4 +1,5 @@
 package dev.trivet.posix.internal;
+
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.util.regex.Matcher;

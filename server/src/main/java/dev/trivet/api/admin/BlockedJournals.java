@@ -60,18 +60,21 @@ final class BlockedJournals {
       }
     }
     firstSeenNanos = sealed;
-    return blocked;
+    return blocked.stream().distinct().toList();
   }
 
-  /** Blocks until the journal is closed. */
+  /** Blocks until the volume's sealed journals are closed. */
   CloseJournalResponse close(CloseJournalRequest request) {
     Calls.await(log.readBarrier());
-    JournalRecord journal;
+    List<JournalRecord> sealed;
     try (ReadView view = store.view()) {
-      journal =
-          Journals.unclosed(view, VolumeView.requireVolume(view, request.getVolume()).getId());
+      sealed =
+          Journals.unclosed(view, VolumeView.requireVolume(view, request.getVolume()).getId())
+              .stream()
+              .filter(journal -> journal.getState() == JournalRecord.State.SEALED)
+              .toList();
     }
-    if (journal == null || journal.getState() != JournalRecord.State.SEALED) {
+    if (sealed.isEmpty()) {
       return CloseJournalResponse.getDefaultInstance();
     }
     if (!request.getAcceptLoss()) {
@@ -81,11 +84,13 @@ final class BlockedJournals {
               + " is waiting for intact copies or for room in the quota,"
               + " and closing it now can lose the last fsyncs; nothing was changed");
     }
-    Command force =
-        Command.newBuilder().setJournal(JournalBarrier.seal(journal, /* force= */ true)).build();
-    var _ = Calls.accepted(Calls.await(log.propose(force)));
+    for (JournalRecord journal : sealed) {
+      Command force =
+          Command.newBuilder().setJournal(JournalBarrier.seal(journal, /* force= */ true)).build();
+      var _ = Calls.accepted(Calls.await(log.propose(force)));
+    }
     try {
-      new JournalBarrier(log, store).close(journal);
+      new JournalBarrier(log, store).close(sealed);
     } catch (TrivetException e) {
       throw ErrorCode.OUTCOME_UNKNOWN.exception("the leader is still closing the journal", e);
     }

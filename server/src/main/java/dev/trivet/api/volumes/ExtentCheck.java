@@ -77,11 +77,9 @@ final class ExtentCheck {
 
   /** The time at which apply will measure the upload's age, or an earlier one. */
   private static long uploadCheckMillis(Rows rows, long volumeId, JournalCheckpoint checkpoint) {
-    JournalRecord journal = Journals.unclosed(rows, volumeId);
-    boolean mayContinue =
-        journal != null
-            && journal.getEpoch() == checkpoint.getEpoch()
-            && journal.getApplied() <= checkpoint.getAfter();
+    JournalRecord journal = Journals.unclosed(rows, volumeId, checkpoint.getEpoch());
+    boolean mayContinue = journal != null && journal.getApplied() <= checkpoint.getAfter();
+
     return Journals.uploadCheckMillis(mayContinue ? journal : null, Counter.LOG_TIME.in(rows));
   }
 }

@@ -198,18 +198,16 @@ final class FileReads {
     }
   }
 
-  /** A reader without a session must see what the volume's mount has fsynced. */
+  /** A reader without a session must see what the volume's mounts have fsynced. */
   private void awaitJournal(Caller caller, long sessionId, String volume) {
     if (sessionId != 0 || SnapshotName.parse(volume).existing() != null) {
       return;
     }
-    JournalRecord journal;
+    List<JournalRecord> journals;
     try (ReadView view = store.view()) {
-      journal = Journals.unclosed(view, ReadableFiles.of(caller, view, 0, volume).id());
+      journals = Journals.unclosed(view, ReadableFiles.of(caller, view, 0, volume).id());
     }
-    if (journal != null) {
-      new JournalBarrier(log, store).close(journal);
-    }
+    new JournalBarrier(log, store).close(journals);
   }
 
   /** A node that is behind uses the barrier too, which makes the leader send it the commit. */

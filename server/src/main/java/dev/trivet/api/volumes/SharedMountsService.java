@@ -3,7 +3,6 @@ package dev.trivet.api.volumes;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
@@ -16,19 +15,15 @@ import dev.trivet.proto.sharing.SharedMountsGrpc;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
-import dev.trivet.state.volumes.sharing.PrivateInodes;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.watch.MountSignals;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The service with which the mounts of a shared volume follow and acknowledge each other's changes,
@@ -37,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImplBase {
   private static final Duration LONGEST_POLL = Duration.ofSeconds(1);
 
-  /** With the longest names and link targets, about 1 MiB. */
-  private static final int PAGE_ENTRIES = 256;
+  /** Shorter than a mount's attempt. The mount then repeats its read. */
+  private static final Duration LONGEST_RECALL = Duration.ofSeconds(2);
 
   /** Changes that no mount waits for end a poll when there are this many. */
   private static final int MAX_DELAYED_CHANGES = 256;
@@ -68,7 +63,13 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       Calls.await(log.readBarrier());
     }
     try (ReadView view = store.view()) {
-      return feed(view, session(view, request.getSessionId()), request.getAfter());
+      SessionRecord session = session(view, request.getSessionId());
+      SharedRead reader = new SharedRead(view, session);
+      ChangeFeed.Builder feed = feed(view, session, reader.mounts(), request.getAfter());
+      if (request.getWantsAttributes()) {
+        feed.addAllAttributes(reader.changedAttributes(feed.getChangesList()));
+      }
+      return feed.build();
     }
   }
 
@@ -84,16 +85,20 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       signals.changed(volume);
     }
     long end = System.nanoTime() + LONGEST_POLL.toNanos();
-    try {
-      while (true) {
-        MountSignals.Signal signal = signals.next(volume);
-        if (hasNews(request)) {
-          return true;
-        }
-        if (!signal.await(end - System.nanoTime())) {
-          return false;
-        }
+    while (true) {
+      MountSignals.Signal signal = signals.next(volume);
+      if (hasNews(request)) {
+        return true;
       }
+      if (!await(signal, end)) {
+        return false;
+      }
+    }
+  }
+
+  private static boolean await(MountSignals.Signal signal, long endNanos) {
+    try {
+      return signal.await(endNanos - System.nanoTime());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception("interrupted while waiting for changes", e);
@@ -125,59 +130,47 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
     Calls.answer(observer, () -> read(request));
   }
 
+  /** Recalls or publishes other mounts' inodes until it may show the result. */
   private ReadSharedResponse read(ReadSharedRequest request) {
     awaitApplied(request.getMinIndex());
-    ReadSharedResponse response = readIfPublic(request);
-    while (response == null) {
-      MountUpdate.Builder publish =
-          MountUpdate.newBuilder().setSessionId(request.getSessionId()).setPublish(true);
-      Committed committed =
-          Calls.await(log.propose(Command.newBuilder().setUpdateMount(publish).build()));
-      var _ = Calls.accepted(committed);
-      awaitApplied(committed.index());
-      response = readIfPublic(request);
-    }
-    return response;
-  }
-
-  /** Null if the response would show another mount's {@link PrivateInodes}. */
-  private @Nullable ReadSharedResponse readIfPublic(ReadSharedRequest request) {
-    try (ReadView view = store.view()) {
-      SessionRecord session = session(view, request.getSessionId());
-      ReadSharedResponse.Builder response =
-          ReadSharedResponse.newBuilder().setFeed(feed(view, session, request.getAfter()));
-      try {
-        VolumeView files = VolumeView.of(view, session);
-        query(files.rows(), files.id(), request, response);
-      } catch (TrivetException e) {
-        if (e.code() != ErrorCode.NO_ENTRY) {
-          throw e;
+    long end = System.nanoTime() + LONGEST_RECALL.toNanos();
+    MountSignals.Signal signal = null;
+    while (true) {
+      SharedRead.Blocked blocked;
+      long volume;
+      try (ReadView view = store.view()) {
+        SessionRecord session = session(view, request.getSessionId());
+        volume = session.getVolumeId();
+        SharedRead reader = new SharedRead(view, session);
+        switch (reader.read(request)) {
+          case SharedRead.Found(ReadSharedResponse.Builder response) -> {
+            return response
+                .setFeed(feed(view, session, reader.mounts(), request.getAfter()))
+                .build();
+          }
+          case SharedRead.Blocked found -> blocked = found;
         }
       }
-      List<Long> shown =
-          new ArrayList<>(List.of(request.getInode(), response.getAttributes().getInode()));
-      response.getEntriesList().forEach(entry -> shown.add(entry.getAttributes().getInode()));
-      VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
-      return PrivateInodes.anyHidden(mounts, session.getSessionId(), shown)
-          ? null
-          : response.build();
+      if (System.nanoTime() - end >= 0) {
+        // As in a poll, the barrier makes a partitioned node fail.
+        Calls.await(log.readBarrier());
+        throw ErrorCode.TOO_MANY_REQUESTS.exception("another mount has not returned the file yet");
+      }
+      if (blocked.update() != null) {
+        commit(blocked.update());
+      } else if (signal != null) {
+        var _ = await(signal, end);
+      }
+      // Taken before the next view, so that no return is missed.
+      signal = signals.next(volume);
     }
   }
 
-  private static void query(
-      Rows rows, long volume, ReadSharedRequest request, ReadSharedResponse.Builder response) {
-    long inode = request.getInode();
-    switch (request.getQueryCase()) {
-      case QUERY_NOT_SET -> response.setAttributes(VolumeQueries.attributes(rows, volume, inode));
-      case NAME ->
-          response.setAttributes(VolumeQueries.lookup(rows, volume, inode, request.getName()));
-      case XATTRS -> response.setXattrs(VolumeQueries.xattrs(rows, volume, inode).toMessage());
-      case LIST_AFTER -> {
-        VolumeQueries.Page page =
-            VolumeQueries.readDirectory(rows, volume, inode, request.getListAfter(), PAGE_ENTRIES);
-        response.addAllEntries(page.entries()).setParent(page.parent()).setMore(page.more());
-      }
-    }
+  private void commit(MountUpdate update) {
+    Committed committed =
+        Calls.await(log.propose(Command.newBuilder().setUpdateMount(update).build()));
+    var _ = Calls.accepted(committed);
+    awaitApplied(committed.index());
   }
 
   @Override
@@ -188,13 +181,12 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
         committed -> Calls.accepted(committed).getMountUpdate());
   }
 
-  private ChangeFeed feed(ReadView view, SessionRecord session, long after) {
-    VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
+  private ChangeFeed.Builder feed(
+      ReadView view, SessionRecord session, VolumeMounts mounts, long after) {
     return ChangeFeeds.feed(view, session, after)
         .setStatus(relay.status(mounts, session))
         .setRelaysAcknowledgements(relay.reachesAll(mounts))
-        .setLogIndex(Store.appliedIn(view).index())
-        .build();
+        .setLogIndex(Store.appliedIn(view).index());
   }
 
   /** Fences and authorizes a read. */

@@ -49,6 +49,7 @@ import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.RenewSession;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -128,6 +129,9 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     if (request.hasClaim() && featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA) {
       create.setClaim(request.getClaim());
     }
+    if (!isImplied(request.getSharing())) {
+      create.setSharingValue(request.getSharingValue());
+    }
     if (request.hasSnapshotSchedule()) {
       create.setSnapshotSchedule(request.getSnapshotSchedule());
     }
@@ -153,7 +157,18 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void updateVolume(UpdateVolume request, StreamObserver<VolumeResponse> observer) {
-    propose(observer, Command.newBuilder().setUpdateVolume(request), VolumeDescriptions::response);
+    UpdateVolume update =
+        isImplied(request.getSharing()) ? request.toBuilder().clearSharing().build() : request;
+    propose(observer, Command.newBuilder().setUpdateVolume(update), VolumeDescriptions::response);
+  }
+
+  /** Without delegations every volume is strict, and the field must not enter the log. */
+  private boolean isImplied(Sharing sharing) {
+    return sharing == Sharing.SHARING_STRICT && !hasDelegations();
+  }
+
+  private boolean hasDelegations() {
+    return featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA;
   }
 
   @Override
@@ -245,6 +260,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setTtlMillis(request.getTtlMillis())
             .setCanShare(
                 request.getCanShare() && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE)
+            .setCanDelegate(request.getCanDelegate() && hasDelegations())
             .setSessionId(id);
     if (request.hasLease() && grantsLeases()) {
       open.setLease(request.getLease());
@@ -256,6 +272,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
   public void renewSession(RenewSessionRequest request, StreamObserver<SessionResponse> observer) {
     space.refresh();
     RenewSession.Builder renew = RenewSession.newBuilder().setSessionId(request.getSessionId());
+    renew.setCanDelegate(request.getCanDelegate() && hasDelegations());
     if (request.hasLease() && grantsLeases()) {
       renew.setLease(request.getLease());
     }

@@ -273,12 +273,11 @@ public final class Recovery implements AutoCloseable {
 
   private void warnOfJournals(Store store) {
     try (ReadView view = store.view()) {
-      for (JournalRecord journal : Journals.unclosed(view)) {
+      for (long volumeId :
+          Journals.unclosed(view).stream().map(JournalRecord::getVolumeId).distinct().toList()) {
         report.addWarnings(
             "volume %s was being written, and lacks any fsyncs that had reached only the other members"
-                .formatted(
-                    Objects.requireNonNull(VolumeQueries.volume(view, journal.getVolumeId()))
-                        .getName()));
+                .formatted(Objects.requireNonNull(VolumeQueries.volume(view, volumeId)).getName()));
       }
     }
   }

@@ -38,7 +38,7 @@ public enum BackupScope {
       case SESSION, SESSION_ANSWER, REQUEST, AUTH_TOKEN, UPLOAD -> LEFT_OUT;
       // A copy of a cluster must not send the original's heartbeat or repeat its events.
       case WEBHOOK, EVENT_QUEUE -> LEFT_OUT;
-      case VOLUME_MOUNTS, VOLUME_CHANGE, FILE_LOCK, JOURNAL, STANDBY -> LEFT_OUT;
+      case VOLUME_MOUNTS, VOLUME_CHANGE, FILE_LOCK, DELEGATION, JOURNAL, STANDBY -> LEFT_OUT;
       case GARBAGE, PART_SWEEP, PLACE, LAYOUT, BACKUP, RESTORE, LOCAL, MISSING -> LEFT_OUT;
     };
   }

@@ -66,6 +66,9 @@ public final class FeatureLevel {
         || command.getObject().getConfigureBucket().getKind() == BucketConfig.Kind.NOTIFICATION) {
       return LARGE_DATA;
     }
+    if (concernsDelegations(command)) {
+      return LARGE_DATA;
+    }
     if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
       return SHORT_LEASES;
     }
@@ -123,6 +126,33 @@ public final class FeatureLevel {
     };
   }
 
+  private static boolean concernsDelegations(Command command) {
+    return switch (command.getKindCase()) {
+      case CREATE_VOLUME -> command.getCreateVolume().getSharingValue() != 0;
+      case UPDATE_VOLUME -> command.getUpdateVolume().getSharingValue() != 0;
+      case OPEN_SESSION -> command.getOpenSession().getCanDelegate();
+      case RENEW_SESSION -> command.getRenewSession().getCanDelegate();
+      case UPDATE_MOUNT ->
+          command.getUpdateMount().getRecallCount() > 0
+              || command.getUpdateMount().getReturnStateValue() != 0;
+      case JOURNAL ->
+          command.getJournal().getReplay().getEntriesList().stream()
+              .flatMap(entry -> entry.getOperationsList().stream())
+              .anyMatch(FeatureLevel::concernsDelegations);
+      default -> false;
+    };
+  }
+
+  private static boolean concernsDelegations(Operation operation) {
+    return operation.getIsDelegated()
+        || switch (operation.getKindCase()) {
+          case OFFER_INODES, CLAIM_INODES, RETURN_INODES -> true;
+          case MAKE_NODE -> operation.getMakeNode().getDelegate();
+          case RESERVE_INODES -> operation.getReserveInodes().getDelegate();
+          default -> false;
+        };
+  }
+
   private static boolean concernsMappedFiles(Command command) {
     return switch (command.getKindCase()) {
       case UPDATE_VOLUME -> command.getUpdateVolume().getDismissConflict();
@@ -163,7 +193,7 @@ public final class FeatureLevel {
   }
 
   private static int requiredBy(Operation operation) {
-    if (operation.getSetAttributes().getBirthTimeNanos() != 0) {
+    if (operation.getSetAttributes().getBirthTimeNanos() != 0 || concernsDelegations(operation)) {
       return LARGE_DATA;
     }
     if (operation.getMakeNode().getMayBePrivate()) {

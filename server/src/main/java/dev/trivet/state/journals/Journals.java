@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The journals' rows and their transitions: open, sealed, closed.
  *
- * <p>Invariants: a volume has at most one row, which belongs to one of its sessions. An epoch is
- * opened once, and its state only moves forward.
+ * <p>Invariants: each row belongs to a session, which has no other. A volume has at most one that
+ * is not per session, and no other is unclosed while that one is. An epoch is opened once, and its
+ * state only moves forward.
  */
 public final class Journals {
   /** In the cluster. Further mounts commit through Raft. */
@@ -42,23 +43,58 @@ public final class Journals {
 
   private Journals() {}
 
-  /** The volume's journal in any state. */
-  public static @Nullable JournalRecord find(Rows rows, long volumeId) {
-    JournalRecord unclosed = unclosed(rows, volumeId);
-    return unclosed != null ? unclosed : read(rows, key(CLOSED, volumeId));
+  /** The session's journal in any state. */
+  public static @Nullable JournalRecord find(Rows rows, SessionRecord session) {
+    JournalRecord unclosed = find(rows, UNCLOSED, session);
+    return unclosed != null ? unclosed : find(rows, CLOSED, session);
   }
 
-  /**
-   * The volume's journal if it is open or sealed, so that it may have entries that the rows lack.
-   */
-  public static @Nullable JournalRecord unclosed(Rows rows, long volumeId) {
-    return read(rows, key(UNCLOSED, volumeId));
+  private static @Nullable JournalRecord find(Rows rows, byte part, SessionRecord session) {
+    JournalRecord journal = ownOrSole(rows, part, session);
+    return journal != null && journal.getSessionId() == session.getSessionId() ? journal : null;
+  }
+
+  /** The journal that must be closed before the session may change files without a checkpoint. */
+  public static @Nullable JournalRecord blocking(Rows rows, SessionRecord session) {
+    return ownOrSole(rows, UNCLOSED, session);
+  }
+
+  private static @Nullable JournalRecord ownOrSole(Rows rows, byte part, SessionRecord session) {
+    JournalRecord own =
+        session.getIsShared()
+            ? read(rows, key(part, session.getVolumeId(), session.getSessionId()))
+            : null;
+    return own != null ? own : read(rows, key(part, session.getVolumeId()));
+  }
+
+  /** The volume's journals in any state. */
+  public static List<JournalRecord> all(Rows rows, long volumeId) {
+    List<JournalRecord> journals = unclosed(rows, volumeId);
+    journals.addAll(scan(rows, key(CLOSED, volumeId), key(CLOSED, volumeId + 1)));
+    return journals;
+  }
+
+  /** Null unless this epoch is open or sealed. */
+  public static @Nullable JournalRecord unclosed(Rows rows, long volumeId, long epoch) {
+    return unclosed(rows, volumeId).stream()
+        .filter(journal -> journal.getEpoch() == epoch)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** The volume's journals that are open or sealed, and so may have entries that the rows lack. */
+  public static List<JournalRecord> unclosed(Rows rows, long volumeId) {
+    return scan(rows, key(UNCLOSED, volumeId), key(UNCLOSED, volumeId + 1));
   }
 
   /** All journals that are open or sealed. */
   public static List<JournalRecord> unclosed(Rows rows) {
+    return scan(rows, new byte[] {UNCLOSED}, new byte[] {CLOSED});
+  }
+
+  private static List<JournalRecord> scan(Rows rows, byte[] from, byte[] to) {
     List<JournalRecord> journals = new ArrayList<>();
-    try (Cursor cursor = rows.scan(Table.JOURNAL, new byte[] {UNCLOSED}, new byte[] {CLOSED})) {
+    try (Cursor cursor = rows.scan(Table.JOURNAL, from, to)) {
       while (cursor.next()) {
         journals.add(parse(cursor.value()));
       }
@@ -117,6 +153,8 @@ public final class Journals {
    * Starts an epoch.
    *
    * @param terms null if its entries must not name extents
+   * @param isPerSession whether the mount changes only its own inodes through it when it is not
+   *     alone
    * @return null if the volume must not get a new journal now
    */
   public static @Nullable JournalRecord open(
@@ -124,18 +162,22 @@ public final class Journals {
       SessionRecord session,
       JournalVoters voters,
       long applied,
-      @Nullable ExtentTerms terms) {
-    JournalRecord previous = find(context.rows(), session.getVolumeId());
+      @Nullable ExtentTerms terms,
+      boolean isPerSession) {
     long now = context.timeMillis();
-    if ((previous != null
-            && (previous.getState() != State.CLOSED || now < previous.getPausedUntilMillis()))
+    if (blocking(context.rows(), session) != null
+        || all(context.rows(), session.getVolumeId()).stream()
+            .anyMatch(each -> now < each.getPausedUntilMillis())
         || now < context.get(Counter.JOURNALS_PAUSED_UNTIL)
         || voters.getIdsCount() == 0
         || voters.getLogIndex() < context.get(Counter.JOURNALS_SEALED_INDEX)
         || unclosed(context.rows()).size() >= MAX_UNCLOSED) {
       return null;
     }
-    context.rows().delete(Table.JOURNAL, key(CLOSED, session.getVolumeId()));
+    JournalRecord previous = find(context.rows(), session);
+    if (previous != null) {
+      context.rows().delete(Table.JOURNAL, key(CLOSED, previous));
+    }
     JournalRecord.Builder journal =
         JournalRecord.newBuilder()
             .setVolumeId(session.getVolumeId())
@@ -144,6 +186,7 @@ public final class Journals {
             .addAllHolders(voters.getIdsList())
             .addAllAddresses(voters.getAddressesList())
             .setState(State.OPEN)
+            .setIsPerSession(isPerSession)
             .setApplied(applied)
             .setUpdatedMillis(now);
     return write(context, terms == null ? journal : journal.setExtentTerms(terms));
@@ -183,7 +226,7 @@ public final class Journals {
   public static void close(EntryContext context, JournalRecord journal) {
     JournalInvariant.TAIL_FOLLOWS_SEAL.require(
         journal.getState() == State.SEALED, "a journal is closed without a seal");
-    context.rows().delete(Table.JOURNAL, key(UNCLOSED, journal.getVolumeId()));
+    context.rows().delete(Table.JOURNAL, key(UNCLOSED, journal));
     write(context, journal.toBuilder().setState(State.CLOSED));
   }
 
@@ -193,15 +236,15 @@ public final class Journals {
    * @return false if the journal is not closed yet; it is sealed then
    */
   public static boolean release(EntryContext context, SessionRecord session) {
-    JournalRecord journal = find(context.rows(), session.getVolumeId());
-    if (journal == null || journal.getSessionId() != session.getSessionId()) {
+    JournalRecord journal = find(context.rows(), session);
+    if (journal == null) {
       return true;
     }
     if (journal.getState() != State.CLOSED) {
       seal(context, journal.toBuilder());
       return false;
     }
-    context.rows().delete(Table.JOURNAL, key(CLOSED, journal.getVolumeId()));
+    context.rows().delete(Table.JOURNAL, key(CLOSED, journal));
     return true;
   }
 
@@ -213,19 +256,21 @@ public final class Journals {
    */
   public static void requireClosed(EntryContext context, List<VolumeRecord> volumes) {
     for (VolumeRecord volume : volumes) {
-      if (unclosed(context.rows(), volume.getId()) != null) {
+      if (!unclosed(context.rows(), volume.getId()).isEmpty()) {
         volumes.forEach(each -> pause(context, each.getId()));
         throw waiting(volume.getName());
       }
     }
   }
 
-  /** Seals the volume's journal, and delays its next one by {@link #PAUSE_MILLIS}. */
+  /** Seals the volume's journals, and delays its next ones by {@link #PAUSE_MILLIS}. */
   public static void pause(EntryContext context, long volumeId) {
-    JournalRecord journal = find(context.rows(), volumeId);
-    if (journal != null) {
-      seal(context, journal.toBuilder().setPausedUntilMillis(context.timeMillis() + PAUSE_MILLIS));
-    }
+    all(context.rows(), volumeId).forEach(journal -> pause(context, journal));
+  }
+
+  /** As the other, but leaves the volume's other journals open. */
+  public static void pause(EntryContext context, JournalRecord journal) {
+    seal(context, journal.toBuilder().setPausedUntilMillis(context.timeMillis() + PAUSE_MILLIS));
   }
 
   /** The rejection of a command that can be repeated once a sealed journal is closed. */
@@ -240,8 +285,18 @@ public final class Journals {
   private static JournalRecord write(EntryContext context, JournalRecord.Builder changed) {
     JournalRecord journal = changed.build();
     byte part = journal.getState() == State.CLOSED ? CLOSED : UNCLOSED;
-    context.rows().put(Table.JOURNAL, key(part, journal.getVolumeId()), journal.toByteArray());
+    context.rows().put(Table.JOURNAL, key(part, journal), journal.toByteArray());
     return journal;
+  }
+
+  private static byte[] key(byte part, JournalRecord journal) {
+    return journal.getIsPerSession()
+        ? key(part, journal.getVolumeId(), journal.getSessionId())
+        : key(part, journal.getVolumeId());
+  }
+
+  private static byte[] key(byte part, long volumeId, long sessionId) {
+    return ByteBuffer.allocate(17).put(part).putLong(volumeId).putLong(sessionId).array();
   }
 
   private static byte[] key(byte part, long volumeId) {

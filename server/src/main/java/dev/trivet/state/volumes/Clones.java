@@ -64,6 +64,7 @@ final class Clones {
     }
     clone
         .setShared(command.getShared() || source.getShared())
+        .setSharing(source.getSharing())
         .setClonedFrom(command.getFrom())
         .setUsedBytes(origin.getUsedBytes())
         .setInodeCount(origin.getInodeCount())

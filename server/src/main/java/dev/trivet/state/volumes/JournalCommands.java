@@ -16,6 +16,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectCommands;
+import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.state.volumes.sharing.MountTable;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -54,10 +55,8 @@ public final class JournalCommands {
     JournalCheckpoint checkpoint = command.getCheckpoint();
     JournalRecord journal = null;
     if (checkpoint.getEpoch() != 0) {
-      journal = Journals.find(context.rows(), session.getVolumeId());
-      if (journal == null
-          || journal.getEpoch() != checkpoint.getEpoch()
-          || journal.getSessionId() != session.getSessionId()) {
+      journal = Journals.find(context.rows(), session);
+      if (journal == null || journal.getEpoch() != checkpoint.getEpoch()) {
         return EntryContext.refuse(
             ErrorCode.INVALID_ARGUMENT, "the session has no journal of this epoch");
       }
@@ -68,10 +67,13 @@ public final class JournalCommands {
                 ErrorCode.PRECONDITION_FAILED,
                 "the journal is applied up to entry " + journal.getApplied());
       }
-    } else if (Journals.unclosed(context.rows(), session.getVolumeId()) != null) {
-      // Another process has resumed the session, or the volume has got a second mount.
-      Journals.pause(context, session.getVolumeId());
-      return Mutations.refuse(Journals.waiting(session.getVolume()));
+    } else {
+      JournalRecord blocking = Journals.blocking(context.rows(), session);
+      if (blocking != null) {
+        // Another process has resumed the session, or the volume has got a second mount.
+        Journals.pause(context, blocking);
+        return Mutations.refuse(Journals.waiting(session.getVolume()));
+      }
     }
     if (checkpoint.getAfter() < 0 || checkpoint.getLast() < checkpoint.getAfter()) {
       return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a checkpoint ends before it starts");
@@ -92,7 +94,9 @@ public final class JournalCommands {
                   checkpoint.getOpen()),
               outcome);
     }
-    if (checkpoint.getOpen() && (mounts == null || mounts.isAlone(session.getSessionId()))) {
+    long id = session.getSessionId();
+    if (checkpoint.getOpen()
+        && (mounts == null || mounts.isAlone(id) || Delegations.mayOwn(mounts.row(), id))) {
       outcome =
           with(
               Journals.open(
@@ -100,7 +104,8 @@ public final class JournalCommands {
                   session,
                   command.getVoters(),
                   checkpoint.getLast(),
-                  extentTerms(context)),
+                  extentTerms(context),
+                  mounts != null && mounts.mount(id).getCanDelegate()),
               outcome);
     }
     return outcome;
@@ -139,8 +144,9 @@ public final class JournalCommands {
   }
 
   private static void seal(EntryContext context, SealJournal command) {
-    JournalRecord journal = Journals.unclosed(context.rows(), command.getVolumeId());
-    if (journal != null && journal.getEpoch() == command.getEpoch()) {
+    JournalRecord journal =
+        Journals.unclosed(context.rows(), command.getVolumeId(), command.getEpoch());
+    if (journal != null) {
       Journals.seal(
           context, journal.toBuilder().setIsForced(journal.getIsForced() || command.getForce()));
     }
@@ -185,12 +191,9 @@ public final class JournalCommands {
   }
 
   private static @Nullable JournalRecord sealed(EntryContext context, JournalPosition position) {
-    JournalRecord journal = Journals.unclosed(context.rows(), position.getVolumeId());
-    return journal != null
-            && journal.getState() == JournalRecord.State.SEALED
-            && journal.getEpoch() == position.getEpoch()
-        ? journal
-        : null;
+    JournalRecord journal =
+        Journals.unclosed(context.rows(), position.getVolumeId(), position.getEpoch());
+    return journal != null && journal.getState() == JournalRecord.State.SEALED ? journal : null;
   }
 
   private static SessionRecord sessionOf(EntryContext context, JournalRecord journal) {

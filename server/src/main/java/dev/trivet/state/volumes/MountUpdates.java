@@ -8,8 +8,10 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.MountUpdateResult;
+import dev.trivet.proto.sharing.ReturnState;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
+import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.state.volumes.sharing.PrivateInodes;
@@ -17,8 +19,8 @@ import java.util.List;
 
 /**
  * Applies the updates that a mount of a shared volume reports: the changes that it has seen, the
- * unlinked files that it no longer needs, its locks, and whether it works alone. Commands are
- * idempotent.
+ * unlinked files that it no longer needs, its locks, the inodes that it recalls, and whether it
+ * works alone. Commands are idempotent.
  */
 public final class MountUpdates {
   private MountUpdates() {}
@@ -33,6 +35,7 @@ public final class MountUpdates {
       }
       MountTable mounts = new MountTable(context, session.getVolumeId());
       acknowledge(mounts, command);
+      updateDelegations(mounts.delegations(session.getSessionId()), command);
       if (command.getPublish()) {
         PrivateInodes.publishFor(mounts, session.getSessionId());
       }
@@ -45,10 +48,21 @@ public final class MountUpdates {
         recordConflict(context, session, command.getMappedConflictInode());
       }
       mounts.save();
+      if (command.getRecallCount() > 0) {
+        SharedCompetitors.unblock(context, session);
+      }
       return Outcome.newBuilder().setMountUpdate(result).build();
     } catch (TrivetException rejection) {
       context.rollback();
-      return Mutations.refuse(rejection);
+      return DelegationOperations.reject(context, command.getSessionId(), rejection);
+    }
+  }
+
+  private static void updateDelegations(Delegations delegations, MountUpdate command) {
+    DelegationOperations.requireFew(command.getRecallCount(), "inodes can be recalled");
+    command.getRecallList().forEach(delegations::recall);
+    if (command.getReturnState() != ReturnState.RETURN_STATE_UNSPECIFIED) {
+      delegations.noteProgress(command.getReturnState() == ReturnState.RETURN_STATE_STALLED);
     }
   }
 
@@ -124,6 +138,10 @@ public final class MountUpdates {
         LockTable.dropAll(context, session.getVolumeId(), id);
         mount.clearLockedFiles();
       }
+    }
+    if (!wantsAlone || mounts.isAlone(id)) {
+      mounts.delegations(id).giveBackAll();
+      mounts.voidOffers();
     }
   }
 }

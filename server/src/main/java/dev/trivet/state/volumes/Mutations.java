@@ -12,6 +12,7 @@ import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.sharing.OwnChange;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ObjectCommands;
@@ -73,7 +74,7 @@ public final class Mutations {
       @Nullable MountTable mounts,
       MutateVolume command) {
     if (command.getSequence() == 0) {
-      return isThrottled(mounts)
+      return isThrottled(mounts, command)
           ? THROTTLED
           : JournalCommands.mutate(context, session, mounts, command);
     }
@@ -92,7 +93,9 @@ public final class Mutations {
               + Long.toUnsignedString(last.getSequence()));
     }
     Outcome outcome =
-        isThrottled(mounts) ? THROTTLED : JournalCommands.mutate(context, session, mounts, command);
+        isThrottled(mounts, command)
+            ? THROTTLED
+            : JournalCommands.mutate(context, session, mounts, command);
     if (outcome.getRefusal().getCode().equals(ErrorCode.TOO_MANY_REQUESTS.name())) {
       // Not remembered, because the mount retries with the same number.
       return outcome;
@@ -137,8 +140,16 @@ public final class Mutations {
     return Outcome.newBuilder().setMutate(result).build();
   }
 
-  private static boolean isThrottled(@Nullable MountTable mounts) {
-    return mounts != null && mounts.isBacklogFull();
+  private static boolean isThrottled(@Nullable MountTable mounts, MutateVolume command) {
+    return mounts != null
+        && mounts.isBacklogFull()
+        && !(mounts.mount(command.getSessionId()).getCanDelegate()
+            && command.getOperationsList().stream().allMatch(Mutations::bypassesFeed));
+  }
+
+  private static boolean bypassesFeed(Operation operation) {
+    return operation.hasReturnInodes()
+        || (operation.getIsDelegated() && !operation.hasOfferInodes());
   }
 
   /**
@@ -197,12 +208,16 @@ public final class Mutations {
         if (FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA) {
           recorder.recordWrites(command.getOperationsList());
         }
-        result.setOwnChange(recorder.finish(volume.touched()));
+        OwnChange change = recorder.finish(volume.touched());
+        if (change != null) {
+          result.setOwnChange(change);
+        }
       }
+
       return Outcome.newBuilder().setMutate(result).build();
     } catch (TrivetException refusal) {
       context.rollback();
-      return refuse(refusal);
+      return DelegationOperations.reject(context, session.getSessionId(), refusal);
     }
   }
 
@@ -222,7 +237,9 @@ public final class Mutations {
       case SET_XATTR -> XattrOperations.set(volume, operation.getSetXattr());
       case RELEASE -> FileOperations.release(volume, operation.getRelease());
       case RESERVE_INODES -> NameOperations.reserveInodes(volume, operation.getReserveInodes());
-      case OFFER_INODES, CLAIM_INODES, RETURN_INODES, UNLOCK, KIND_NOT_SET -> throw unknown(volume, operation);
+      case OFFER_INODES, CLAIM_INODES, RETURN_INODES ->
+          DelegationOperations.apply(volume, operation);
+      case KIND_NOT_SET -> throw unknown(volume, operation);
     };
   }
 

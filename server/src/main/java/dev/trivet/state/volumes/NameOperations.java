@@ -13,6 +13,7 @@ import dev.trivet.proto.files.ReserveInodes;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.volumes.sharing.ChangeRecorder;
 
 /**
  * Creates and removes names, except by rename.
@@ -37,7 +38,37 @@ final class NameOperations {
               + " inode numbers can be reserved at once, got "
               + Integer.toUnsignedString(count));
     }
-    return OperationResult.newBuilder().setFirstInode(volume.reserve(count)).build();
+    ChangeRecorder sharing = volume.sharing();
+    if (sharing == null || !operation.getDelegate()) {
+      return OperationResult.newBuilder().setFirstInode(volume.reserve(count)).build();
+    }
+    long first = volume.takeNumbers(count);
+    return OperationResult.newBuilder()
+        .setFirstInode(sharing.delegations().reserve(first, count) ? first : 0)
+        .build();
+  }
+
+  /** Chooses a new inode's number, and adds it to the result if that grants it to the mount. */
+  private static long numberFor(
+      VolumeWriter volume, MakeNode node, OperationResult.Builder result) {
+    ChangeRecorder sharing = volume.sharing();
+    long number = node.getInode();
+    if (sharing == null) {
+      return number == 0 ? volume.nextNumber() : volume.takeReserved(number);
+    }
+    if (number != 0) {
+      number = sharing.delegations().takeReserved(number) ? number : volume.takeReserved(number);
+    } else if (node.getDelegate()) {
+      number = volume.nextNumber();
+      if (sharing.delegations().grantNew(number, 1)) {
+        result.addInodes(number);
+      }
+    } else {
+      long hidden = sharing.privateNumber(node, volume::takeNumbers);
+      number = hidden == 0 ? volume.nextNumber() : hidden;
+    }
+    sharing.use(number);
+    return number;
   }
 
   static OperationResult make(VolumeWriter volume, MakeNode operation) {
@@ -46,10 +77,8 @@ final class NameOperations {
     if (volume.lookup(operation.getParent(), operation.getName()) != 0) {
       throw ErrorCode.ENTRY_EXISTS.exception();
     }
-    long number =
-        operation.getInode() == 0
-            ? volume.numberFor(operation)
-            : volume.takeReserved(operation.getInode());
+    OperationResult.Builder result = OperationResult.newBuilder();
+    long number = numberFor(volume, operation, result);
     int level = FeatureLevel.in(volume.context().rows());
     Attributes attributes =
         InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos(), level);
@@ -62,14 +91,14 @@ final class NameOperations {
     volume.add(made);
     if (operation.getUnnamed()) {
       volume.keepOpen(made);
-      return VolumeWriter.result(made);
+      return result.setAttributes(made.getAttributes()).build();
     }
     volume.setEntry(operation.getParent(), operation.getName(), number);
     if (isDirectory) {
       VolumeWriter.addLinks(parent, 1);
     }
     volume.touchEntries(parent);
-    return VolumeWriter.result(made);
+    return result.setAttributes(made.getAttributes()).build();
   }
 
   static OperationResult link(VolumeWriter volume, Link operation) {

@@ -1,10 +1,12 @@
 package dev.trivet.state.volumes;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.posix.Modes;
 import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.log.InodeRecord;
+import dev.trivet.state.volumes.sharing.ChangeRecorder;
 
 /**
  * rename and renameat2.
@@ -74,9 +76,15 @@ final class RenameOperation {
   }
 
   /** Updates a moved directory's parent, and the link counts of both parents. */
-  private static void settle(
+  private void settle(
       InodeRecord.Builder moved, InodeRecord.Builder before, InodeRecord.Builder after) {
     if (isDirectory(moved)) {
+      ChangeRecorder sharing = volume.sharing();
+      // Other mounts' checks for cycles read the parents of directories without recalling them.
+      if (sharing != null && sharing.isDelegated() && number(before) != number(after)) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "a delegated operation cannot move a directory to another parent");
+      }
       VolumeWriter.addLinks(before, -1);
       VolumeWriter.addLinks(after, 1);
       moved.setParent(number(after));

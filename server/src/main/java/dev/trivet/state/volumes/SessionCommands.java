@@ -8,6 +8,7 @@ import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RenewSession;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -99,7 +100,14 @@ public final class SessionCommands {
       return inUse;
     }
     if (isShared) {
-      changeMounts(context, volume.getId(), mounts -> mounts.add(command.getSessionId()));
+      changeMounts(
+          context,
+          volume.getId(),
+          mounts -> {
+            mounts.add(command.getSessionId());
+            mounts.setCanDelegate(session, command.getCanDelegate());
+            mounts.row().setIsDelegated(volume.getSharing() == Sharing.SHARING_DELEGATED);
+          });
     } else {
       setSession(context, volume.getId(), command.getSessionId());
     }
@@ -116,6 +124,11 @@ public final class SessionCommands {
           return EntryContext.refuse(
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first acknowledge the volume's changes");
         }
+        if (!mounts.delegations(id).admitRenewal()) {
+          return EntryContext.refuse(
+              ErrorCode.TOO_MANY_REQUESTS, "the mount must first return its recalled inodes");
+        }
+        mounts.setCanDelegate(session, command.getCanDelegate());
         mounts.save();
       }
       return granted(
@@ -267,7 +280,7 @@ public final class SessionCommands {
     }
     Outcome waiting = endAll(context, sessions);
     JournalInvariant.OTHERS_WAIT_FOR_CLOSE.require(
-        waiting != null || Journals.unclosed(context.rows(), volume.getId()) == null,
+        waiting != null || Journals.unclosed(context.rows(), volume.getId()).isEmpty(),
         "a volume is free while its journal is not closed");
     return waiting;
   }
@@ -370,6 +383,7 @@ public final class SessionCommands {
               Table.SESSION,
               VolumeRows.number(id),
               session.toBuilder().setIsEnding(true).build().toByteArray());
+      SharedCompetitors.whileEnding(context, session);
       return false;
     }
     context.rows().delete(Table.SESSION, VolumeRows.number(id));

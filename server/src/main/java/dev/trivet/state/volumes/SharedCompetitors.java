@@ -29,12 +29,20 @@ final class SharedCompetitors {
         .ifPresent(mount -> unblock(context, sessionOf(context, mount)));
   }
 
-  /** Fences the lapsed mounts that keep this one from joining, or from finishing its changes. */
+  /**
+   * Fences the lapsed mounts that keep this one from joining or from finishing its changes, and
+   * those that own a recalled inode.
+   */
   static void unblock(EntryContext context, SessionRecord waiting) {
     MountTable mounts = new MountTable(context, waiting.getVolumeId());
     long lastChange = mounts.mount(waiting.getSessionId()).getLastChange();
     for (Mount lapsed : mounts.lapsedBeside(waiting.getSessionId())) {
       SessionRecord session = sessionOf(context, lapsed);
+      if (lapsed.getOwnership().getRecalledCount() > 0 && !session.getLease().getIsInGrace()) {
+        // Read access is enough, because a reader has no other way to these files.
+        SessionCommands.expire(context, lapsed.getSessionId());
+        continue;
+      }
       boolean isAlone = mounts.isAlone(lapsed.getSessionId());
       if (!(isAlone
           ? FencingRules.mayReplace(context, waiting, session)
@@ -57,6 +65,19 @@ final class SharedCompetitors {
       SessionLeases.bypass(context, lapsed);
     } else {
       SessionCommands.expire(context, lapsed.getSessionId());
+    }
+  }
+
+  /**
+   * A fenced mount keeps its delegations and locks until its journal is closed. Changes of other
+   * files need not wait for that.
+   */
+  static void whileEnding(EntryContext context, SessionRecord ending) {
+    MountTable mounts = new MountTable(context, ending.getVolumeId());
+    long id = ending.getSessionId();
+    if (ending.getIsShared() && !ending.getIsEnding() && mounts.mount(id).getCanDelegate()) {
+      mounts.setLapsed(id, /* isLapsed= */ true, /* isBypassed= */ true);
+      mounts.save();
     }
   }
 

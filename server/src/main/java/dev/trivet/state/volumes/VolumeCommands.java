@@ -14,12 +14,14 @@ import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,9 @@ public final class VolumeCommands {
     }
     if (command.getDurability() == Durability.UNRECOGNIZED) {
       return unknownDurability(command.getDurabilityValue());
+    }
+    if (command.getSharing() == Sharing.UNRECOGNIZED) {
+      return unknownSharing(command.getSharingValue());
     }
     Outcome unusable = refuseName(context, command.getName());
     if (unusable == null) {
@@ -98,6 +103,7 @@ public final class VolumeCommands {
     if (isClone) {
       Clones.inherit(context, command, volume);
     }
+    setSharing(volume, command.getSharing());
     long id = context.next(Counter.VOLUME_ID);
     if (isClone) {
       Sweep.fillClone(context, id);
@@ -116,6 +122,18 @@ public final class VolumeCommands {
     return isDefault && FeatureLevel.in(context.rows()) >= FeatureLevel.EXTENDED_STORAGE
         ? Durability.DURABILITY_FSYNC
         : command.getDurability();
+  }
+
+  private static void setSharing(VolumeRecord.Builder volume, Sharing sharing) {
+    if (sharing == Sharing.SHARING_DELEGATED) {
+      volume.setSharing(sharing);
+    } else if (sharing == Sharing.SHARING_STRICT) {
+      volume.clearSharing();
+    }
+  }
+
+  private static Outcome unknownSharing(int value) {
+    return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "unknown sharing mode " + value);
   }
 
   private static Outcome unknownDurability(int value) {
@@ -159,8 +177,8 @@ public final class VolumeCommands {
   }
 
   /**
-   * Changes quota, owner, claim, durability or snapshot schedule, also while the volume is mounted.
-   * The outcome is the volume.
+   * Changes quota, owner, claim, durability, sharing or snapshot schedule, also while the volume is
+   * mounted. The outcome is the volume.
    */
   public static Outcome updateVolume(EntryContext context, UpdateVolume command) {
     VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getName());
@@ -196,6 +214,15 @@ public final class VolumeCommands {
     }
     if (command.getDurability() != Durability.DURABILITY_UNSPECIFIED) {
       changed.setDurability(command.getDurability());
+    }
+    if (command.getSharing() == Sharing.UNRECOGNIZED) {
+      return unknownSharing(command.getSharingValue());
+    }
+    setSharing(changed, command.getSharing());
+    if (changed.getSharing() != volume.getSharing()) {
+      MountTable mounts = new MountTable(context, volume.getId());
+      mounts.row().setIsDelegated(changed.getSharing() == Sharing.SHARING_DELEGATED);
+      mounts.save();
     }
     if (command.hasShared()) {
       changed.setShared(command.getShared());

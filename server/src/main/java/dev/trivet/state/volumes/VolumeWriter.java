@@ -6,10 +6,10 @@ import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.Modes;
 import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
-import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.log.InodeRecord;
+import dev.trivet.proto.log.InodeRecordOrBuilder;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
@@ -50,7 +50,10 @@ final class VolumeWriter implements NameRules.Tree {
   private int ancestors;
   private long sessionId;
 
-  /** Null unless other mounts must be notified of the changes. */
+  /** Null unless other mounts may be using the volume. */
+  private @Nullable ChangeRecorder sharing;
+
+  /** The same, but also null during an operation that they need not be notified of. */
   private @Nullable ChangeRecorder recorder;
 
   private long nowNanos;
@@ -125,7 +128,11 @@ final class VolumeWriter implements NameRules.Tree {
   /** Sets the session that the command came from. */
   void actFor(long sessionId, @Nullable ChangeRecorder recorder) {
     this.sessionId = sessionId;
-    this.recorder = recorder;
+    this.sharing = recorder;
+  }
+
+  @Nullable ChangeRecorder sharing() {
+    return sharing;
   }
 
   /** The attributes of the inodes that the command has used and that still exist. */
@@ -142,6 +149,10 @@ final class VolumeWriter implements NameRules.Tree {
     long timeNanos = operation.getTimeNanos();
     nowNanos = timeNanos == 0 ? context.timeMillis() * 1_000_000 : timeNanos;
     isAdmitted = operation.getIsAdmitted();
+    if (sharing != null) {
+      sharing.begin(operation);
+      recorder = sharing.isDelegated() ? null : sharing;
+    }
   }
 
   /** A number that no inode and no content has had. */
@@ -149,15 +160,10 @@ final class VolumeWriter implements NameRules.Tree {
     return takeNumbers(1);
   }
 
-  private long takeNumbers(int count) {
+  long takeNumbers(int count) {
     long first = volume.getNextInode();
     volume.setNextInode(first + count);
     return first;
-  }
-
-  long numberFor(MakeNode node) {
-    long number = recorder == null ? 0 : recorder.privateNumber(node, this::takeNumbers);
-    return number == 0 ? nextNumber() : number;
   }
 
   /** Replaces the reserved range of inode numbers; returns the first one. */
@@ -179,6 +185,9 @@ final class VolumeWriter implements NameRules.Tree {
 
   /** Null when there is none. */
   InodeRecord.@Nullable Builder find(long number) {
+    if (sharing != null) {
+      sharing.use(number);
+    }
     InodeRecord.Builder known = inodes.get(number);
     if (known != null) {
       return known;
@@ -190,6 +199,13 @@ final class VolumeWriter implements NameRules.Tree {
     InodeRecord.Builder loaded = stored.toBuilder();
     inodes.put(number, loaded);
     return loaded;
+  }
+
+  /** As {@link #find}, but the inode does not count as used. */
+  @Nullable InodeRecordOrBuilder peek(long number) {
+    return inodes.containsKey(number)
+        ? inodes.get(number)
+        : VolumeQueries.inode(rows, id(), number);
   }
 
   InodeRecord.Builder inode(long number) {
@@ -434,6 +450,7 @@ final class VolumeWriter implements NameRules.Tree {
   }
 
   void finish() {
+    sharing = null;
     deferred.forEach((number, ranges) -> ranges.storeIn(inode(number)));
     inodes.forEach(
         (number, inode) -> {

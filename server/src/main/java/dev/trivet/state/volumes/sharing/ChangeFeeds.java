@@ -46,16 +46,23 @@ public final class ChangeFeeds {
   }
 
   public static MountStatus status(VolumeMounts mounts, long sessionId) {
+    MountStatus.Builder status = MountStatus.newBuilder();
     long seen = mounts.getPosition();
     for (Mount mount : mounts.getMountsList()) {
       if (mount.getIsBypassed()) {
         continue;
       }
       boolean isOwn = mount.getSessionId() == sessionId;
+      if (isOwn && mount.getCanDelegate()) {
+        status
+            .setIsDelegated(mounts.getIsDelegated())
+            .setMayOwn(Delegations.mayOwn(mounts, sessionId))
+            .addAllRecalled(mount.getOwnership().getRecalledList());
+      }
       seen = Math.min(seen, isOwn ? mount.getLastChange() : mount.getAcknowledged());
     }
     long alone = mounts.getAloneSessionId();
-    return MountStatus.newBuilder()
+    return status
         .setMountCount(mounts.getMountsCount())
         .setIsAlone(alone == sessionId)
         .setIsOtherAlone(alone != 0 && alone != sessionId)

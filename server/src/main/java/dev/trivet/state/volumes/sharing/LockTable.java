@@ -37,6 +37,9 @@ public final class LockTable {
       MountUpdateResult.Builder result) {
     requireForm(update);
     mounts.requireNoOtherAlone(session.getSessionId());
+    if (update.getRangesCount() > 0) {
+      mounts.delegations(session.getSessionId()).requireUsable(update.getInode());
+    }
     for (Mount other : mounts.row().getMountsList()) {
       if (other.getSessionId() == session.getSessionId() || other.getLockedFiles() == 0) {
         continue;

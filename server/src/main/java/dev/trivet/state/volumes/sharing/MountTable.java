@@ -1,7 +1,9 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.Mount;
+import dev.trivet.proto.sharing.MountOrBuilder;
 import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.entry.Change;
@@ -30,12 +32,16 @@ public final class MountTable {
 
   private final EntryContext context;
   private final long volume;
+  private final VolumeMounts stored;
   private final VolumeMounts.Builder row;
+  private final DelegationTable delegations;
 
   public MountTable(EntryContext context, long volume) {
     this.context = context;
     this.volume = volume;
-    this.row = ChangeFeeds.mounts(context.rows(), volume).toBuilder();
+    this.stored = ChangeFeeds.mounts(context.rows(), volume);
+    this.row = stored.toBuilder();
+    this.delegations = new DelegationTable(context.rows(), volume);
   }
 
   public VolumeMounts.Builder row() {
@@ -47,7 +53,7 @@ public final class MountTable {
   }
 
   public List<Long> sessionIds() {
-    return row.getMountsList().stream().map(Mount::getSessionId).toList();
+    return row.getMountsOrBuilderList().stream().map(MountOrBuilder::getSessionId).toList();
   }
 
   public Mount.Builder mount(long sessionId) {
@@ -59,8 +65,27 @@ public final class MountTable {
     row.addMountsBuilder().setSessionId(sessionId).setAcknowledged(row.getPosition());
   }
 
-  /** Takes a mount off the volume, with its locks. */
+  public Delegations delegations(long sessionId) {
+    return new Delegations(this, delegations, sessionId);
+  }
+
+  /** Records what a mount's opening or renewal says about its process. */
+  public void setCanDelegate(SessionRecord session, boolean canDelegate) {
+    mount(session.getSessionId())
+        .setCanDelegate(canDelegate)
+        .setIsReadOnly(canDelegate && session.getIsReadOnly());
+  }
+
+  /** Lets the claims of all current offers fail, because a mount may not have declined them. */
+  public void voidOffers() {
+    row.getMountsBuilderList().stream()
+        .filter(Mount.Builder::hasOwnership)
+        .forEach(mount -> mount.getOwnershipBuilder().clearMayClaim());
+  }
+
+  /** Takes a mount off the volume, with its locks and delegations. */
   public void remove(long sessionId) {
+    delegations(sessionId).giveBackAll();
     if (mount(sessionId).getLockedFiles() > 0) {
       LockTable.dropAll(context, volume, sessionId);
       row.setUnlocks(row.getUnlocks() + 1);
@@ -74,6 +99,7 @@ public final class MountTable {
   /** Mounts that wait for a lock then ask again, which makes them competitors of its holder. */
   public void setLapsed(long sessionId, boolean isLapsed, boolean isBypassed) {
     Mount.Builder mount = mount(sessionId).setIsLapsed(isLapsed).setIsBypassed(isBypassed);
+    voidOffers();
     if (isLapsed && mount.getLockedFiles() > 0) {
       row.setUnlocks(row.getUnlocks() + 1);
     }
@@ -143,8 +169,18 @@ public final class MountTable {
     return change.clearSessionId().setIsOwn(true).build();
   }
 
+  /** As {@link #save}, but does not wake the mounts' polls if nothing has changed for them. */
+  void saveQuietly() {
+    if (row.build().equals(stored)) {
+      delegations.save(context);
+    } else {
+      save();
+    }
+  }
+
   /** Writes the row, and deletes the changes that every mount has acknowledged. */
   public void save() {
+    delegations.save(context);
     long acknowledged =
         row.getMountsList().stream()
             .mapToLong(Mount::getAcknowledged)

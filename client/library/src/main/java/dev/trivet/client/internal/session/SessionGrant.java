@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param terms the lease to ask for in renewals; null for none
  * @param canDelegate as in the request that opened the session; every renewal repeats it
  */
-public record SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
+public record SessionGrant(
+    SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
 
@@ -100,7 +101,11 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
 
   /** As the other, for a process that may follow the protocol of delegations. */
   public static SessionGrant resume(
-      Channel channel, long sessionId, LeaseTerms terms, boolean canDelegate, LongSupplier nanoTime) {
+      Channel channel,
+      long sessionId,
+      LeaseTerms terms,
+      boolean canDelegate,
+      LongSupplier nanoTime) {
     RenewSessionRequest request = renewal(sessionId, terms, canDelegate);
     Route route = new Route();
     while (true) {
@@ -119,7 +124,8 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
     return CallOptions.DEFAULT.withDeadlineAfter(limit).withOption(Route.OPTION, route);
   }
 
-  static RenewSessionRequest renewal(long sessionId, @Nullable LeaseTerms terms, boolean canDelegate) {
+  static RenewSessionRequest renewal(
+      long sessionId, @Nullable LeaseTerms terms, boolean canDelegate) {
     RenewSessionRequest.Builder request = RenewSessionRequest.newBuilder().setSessionId(sessionId);
     if (terms != null) {
       request.setLease(terms);
@@ -127,12 +133,14 @@ public record SessionGrant(SessionResponse response, long sentNanos, @Nullable L
     return request.setCanDelegate(canDelegate).build();
   }
 
-  static SessionGrant renew(Channel channel, RenewSessionRequest request, CallOptions options, LongSupplier nanoTime) {
+  static SessionGrant renew(
+      Channel channel, RenewSessionRequest request, CallOptions options, LongSupplier nanoTime) {
     long sent = nanoTime.getAsLong();
     return new SessionGrant(
         call(channel, VolumesGrpc.getRenewSessionMethod(), request, options),
         sent,
-        request.hasLease() ? request.getLease().toBuilder().clearResumption().build() : null, request.getCanDelegate());
+        request.hasLease() ? request.getLease().toBuilder().clearResumption().build() : null,
+        request.getCanDelegate());
   }
 
   private static <Q> SessionResponse call(
