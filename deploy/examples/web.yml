@@ -36,7 +36,7 @@ configs:
 volumes:
   files:
     driver: trivet
-    driver_opts: {shared: "true"}
+    driver_opts: {sharing: delegated}
 
 networks:
   default:

@@ -103,9 +103,10 @@ sidecars:
 
 storageClass:
   create: true
+  # A second class, NAME-delegated, adds `sharing: delegated` for ReadWriteMany claims.
   name: trivet
   default: false
-  # To change these two later, first delete the StorageClass. Existing volumes stay as they are.
+  # To change these two later, first delete both StorageClasses. Existing volumes stay as they are.
   reclaimPolicy: Delete
   # For example {durability: close, snapshots: "hourly=24,daily=7"}
   parameters: {}

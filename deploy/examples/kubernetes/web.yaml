@@ -3,7 +3,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: site}
 spec:
-  storageClassName: trivet
+  storageClassName: trivet-delegated
   accessModes: [ReadWriteMany]
   resources: {requests: {storage: 1Gi}}
 ---

@@ -8,6 +8,7 @@ import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
@@ -80,6 +81,7 @@ final class ConsoleVolumesIT {
     VolumeRecord created = root.volumes().get("uploads");
     assertThat(created.getQuotaBytes()).isEqualTo(10L << 30);
     assertThat(created.getShared()).isTrue();
+    assertThat(created.getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
     assertThat(created.getDurability()).isEqualTo(Durability.DURABILITY_CLOSE);
     assertThat(created.getSnapshotSchedule())
         .isEqualTo(SnapshotSchedule.newBuilder().setDaily(7).setMonthly(12).build());
@@ -89,6 +91,7 @@ final class ConsoleVolumesIT {
     user.sees("The schedule keeps 7 daily, 12 monthly");
     user.click("Settings");
     user.check("Shared");
+    user.fill("Sharing mode", "Strict");
     user.fill("Durability", "On fsync");
     user.submit("Save");
     user.click("Schedule");
@@ -108,6 +111,7 @@ final class ConsoleVolumesIT {
     VolumeRecord changed = root.volumes().get("uploads");
     assertThat(changed.getQuotaBytes()).isEqualTo(4096);
     assertThat(changed.getShared()).isFalse();
+    assertThat(changed.getSharing()).isEqualTo(Sharing.SHARING_UNSPECIFIED);
     assertThat(changed.getDurability()).isEqualTo(Durability.DURABILITY_FSYNC);
     assertThat(changed.getSnapshotSchedule())
         .isEqualTo(SnapshotSchedule.newBuilder().setDaily(7).setMonthly(3).build());

@@ -129,7 +129,10 @@ final class OutputFormsIT {
           Use.refused("volume manifests", "nobody", ErrorCode.VOLUME_NOT_FOUND.exitCode()),
           Use.of("volume close-journal", "kept --accept-loss", ""),
           Use.after("volume create gone-@", "volume rm", "gone-@", ""),
-          Use.of("volume update", "kept --quota 1g --durability close", "kept\n"),
+          Use.of(
+              "volume update",
+              "kept --quota 1g --durability close --shared --sharing delegated",
+              "kept\n"),
           Use.after(
               "volume create back-@;volume rm back-@",
               "volume undelete",

@@ -5,12 +5,14 @@ import com.google.protobuf.Value;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.internal.input.RootOptions;
+import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.DriverMountOptions;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
 import java.util.HashMap;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param from the volume or snapshot to clone; empty for none
  * @param schedule null if the option is not given
  * @param root null if none of uid, gid and mode is given
+ * @param sharing unspecified if the option is not given
  */
 public record DriverOptions(
     long quotaBytes,
@@ -38,12 +41,14 @@ public record DriverOptions(
     @Nullable DriverMountOptions mount,
     String from,
     @Nullable SnapshotSchedule schedule,
-    @Nullable RootDirectory root) {
+    @Nullable RootDirectory root,
+    Sharing sharing) {
   private static final String DURABILITY = "durability";
   private static final String FROM = "from";
   private static final String SNAPSHOTS = "snapshots";
   private static final String READ_ONLY = "ro";
   private static final String SHARED = "shared";
+  private static final String SHARING = "sharing";
   private static final String SUID = "suid";
   private static final String QUOTA = "quota";
 
@@ -52,7 +57,7 @@ public record DriverOptions(
 
   private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
 
-  /** Without options for the root directory. */
+  /** Without options for the root directory and the sharing mode. */
   public DriverOptions(
       long quotaBytes,
       Durability durability,
@@ -60,7 +65,7 @@ public record DriverOptions(
       @Nullable DriverMountOptions mount,
       String from,
       @Nullable SnapshotSchedule schedule) {
-    this(quotaBytes, durability, shared, mount, from, schedule, null);
+    this(quotaBytes, durability, shared, mount, from, schedule, null, Sharing.SHARING_UNSPECIFIED);
   }
 
   /**
@@ -72,6 +77,7 @@ public record DriverOptions(
     long quotaBytes = 0;
     boolean isGiven = false;
     Boolean shared = null;
+    Sharing sharing = Sharing.SHARING_UNSPECIFIED;
     Durability durability = Durability.DURABILITY_UNSPECIFIED;
     String from = "";
     SnapshotSchedule schedule = null;
@@ -84,6 +90,10 @@ public record DriverOptions(
       }
       if (option.getKey().equals(SHARED)) {
         shared = isOn(option);
+        continue;
+      }
+      if (option.getKey().equals(SHARING)) {
+        sharing = SharingModes.parse(option.getValue().getStringValue());
         continue;
       }
       if (option.getKey().equals(FROM)) {
@@ -110,7 +120,7 @@ public record DriverOptions(
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "unknown option '"
                 + option.getKey()
-                + "': the options are quota (or size), as 500m or 1g, durability, shared, from, snapshots, uid, gid, mode, ro and suid");
+                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, from, snapshots, uid, gid, mode, ro and suid");
       }
       long bytes = ByteSize.parse(option.getValue().getStringValue());
       if (isGiven && bytes != quotaBytes) {
@@ -127,7 +137,14 @@ public record DriverOptions(
         mount.getReadOnly() || mount.getSuid() ? mount.build() : null,
         from,
         schedule,
-        RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")));
+        RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")),
+        sharing);
+  }
+
+  /** For a volume that is not shared, although its StorageClass names a mode for those that are. */
+  public DriverOptions withoutSharingMode() {
+    return new DriverOptions(
+        quotaBytes, durability, shared, mount, from, schedule, root, Sharing.SHARING_UNSPECIFIED);
   }
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
@@ -179,10 +196,17 @@ public record DriverOptions(
           "volume %s exists with durability %s; see 'trivet volume update'"
               .formatted(name, stored));
     }
-    if (shared != null && shared != volume.getShared()) {
+    boolean hasMode = sharing != Sharing.SHARING_UNSPECIFIED;
+    if ((shared != null || hasMode)
+        && SharingModes.isShared(shared, sharing) != volume.getShared()) {
       throw ErrorCode.VOLUME_EXISTS.exception(
           "volume %s exists with shared=%s; see 'trivet volume update'"
               .formatted(name, volume.getShared()));
+    }
+    String mode = SharingModes.nameOf(volume.getSharing());
+    if (hasMode && !mode.equals(SharingModes.nameOf(sharing))) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with sharing=%s; see 'trivet volume update'".formatted(name, mode));
     }
     if (mount != null && !mount.equals(volume.getDriverMountOptions())) {
       throw ErrorCode.VOLUME_EXISTS.exception(
@@ -200,7 +224,8 @@ public record DriverOptions(
             .setQuotaBytes(quotaBytes)
             .setDurability(durability)
             .setFrom(from)
-            .setShared(Boolean.TRUE.equals(shared))
+            .setShared(SharingModes.isShared(shared, sharing))
+            .setSharing(sharing)
             .setIfAbsent(true);
     if (schedule != null) {
       request.setSnapshotSchedule(schedule);

@@ -3,6 +3,7 @@ package dev.trivet.plugin;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.client.Durabilities;
+import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.MountStates;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.DriverMountOptions;
@@ -22,6 +23,7 @@ public final class VolumeStatus {
   private static final String QUOTA = "quota_bytes";
   private static final String DURABILITY = "durability";
   private static final String SHARED = "shared";
+  private static final String SHARING = "sharing";
   private static final String READ_ONLY = "ro";
   private static final String SUID = "suid";
 
@@ -37,6 +39,7 @@ public final class VolumeStatus {
         Map.entry("holders", String.join("; ", holders)),
         Map.entry(DURABILITY, Durabilities.nameOf(volume.getDurability())),
         Map.entry(SHARED, String.valueOf(volume.getShared())),
+        Map.entry(SHARING, SharingModes.nameOf(volume.getSharing())),
         Map.entry(READ_ONLY, String.valueOf(volume.getDriverMountOptions().getReadOnly())),
         Map.entry(SUID, String.valueOf(volume.getDriverMountOptions().getSuid())));
   }
@@ -67,6 +70,8 @@ public final class VolumeStatus {
               .setQuotaBytes(Long.parseLong(status.getOrDefault(QUOTA, "0")))
               .setDurability(Durabilities.parse(status.getOrDefault(DURABILITY, "")))
               .setShared(Boolean.parseBoolean(status.get(SHARED)))
+              // An older driver does not show the mode.
+              .setSharing(SharingModes.parse(status.getOrDefault(SHARING, options.get(SHARING))))
               .setDriverMountOptions(
                   DriverMountOptions.newBuilder()
                       .setReadOnly(Boolean.parseBoolean(status.get(READ_ONLY)))

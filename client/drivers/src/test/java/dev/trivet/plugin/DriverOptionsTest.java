@@ -6,12 +6,40 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.Structs;
 import com.google.protobuf.util.Values;
+import dev.trivet.proto.api.CreateVolumeRequest;
+import dev.trivet.proto.log.Sharing;
+import dev.trivet.proto.log.VolumeRecord;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The options for a new volume's root directory. */
+/** The options for a new volume's root directory and sharing mode. */
 final class DriverOptionsTest {
+  @Test
+  void aSharingModeMakesTheVolumeShared() {
+    CreateVolumeRequest request =
+        DriverOptions.of(Structs.of("sharing", Values.of(" Delegated"))).toRequest("v");
+
+    assertThat(request.getShared()).isTrue();
+    assertThat(request.getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
+  }
+
+  @Test
+  void anExistingVolumeConflictsOnlyWithAModeThatIsNamed() {
+    Map<String, String> status =
+        VolumeStatus.of(
+            VolumeRecord.newBuilder()
+                .setShared(true)
+                .setSharing(Sharing.SHARING_DELEGATED)
+                .build());
+
+    assertThat(VolumeStatus.conflict("v", Map.of("shared", "true"), status)).isNull();
+    assertThat(VolumeStatus.conflict("v", Map.of("sharing", "delegated"), status)).isNull();
+    assertThat(VolumeStatus.conflict("v", Map.of("sharing", "strict"), status))
+        .contains("exists with sharing=delegated");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "uid, ' 1000 ', uid: 1000",
@@ -37,6 +65,7 @@ final class DriverOptionsTest {
     "gid, 4294967295, must be a number",
     "gid, 99999999999999999999, must be a number",
     "mode, 493, must be octal",
+    "sharing, true, must be strict or delegated",
     "mode, 17777, must be octal",
     "mode, u+rwx, must be octal",
     "mode, 504, write 0504 or 0770"

@@ -7,6 +7,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.MountStates;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
@@ -16,6 +17,7 @@ import dev.trivet.proto.api.ListVolumesResponse;
 import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.PurgeTrash;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -70,12 +72,20 @@ public final class VolumeCommand {
               names = "--shared",
               description =
                   "Allow several mounts at once. Not for databases; see the manual for its guarantees.")
-          boolean isShared,
+          @Nullable Boolean isShared,
+      @Option(
+              names = "--sharing",
+              paramLabel = "strict|delegated",
+              description =
+                  "Implies --shared. strict (the default): the cluster decides every change. delegated: a mount"
+                      + " changes the files that only it uses as on an exclusive volume; faster.")
+          @Nullable String sharing,
       @Mixin RootDirectoryOptions rootOptions,
       @Option(names = "--if-absent", description = "Succeed if the volume already exists.")
           boolean ifAbsent) {
     long quotaBytes = Quantities.size("--quota", quota, output::hint);
     RootDirectory root = rootOptions.parse();
+    Sharing mode = SharingModes.parse(sharing);
     Durability rule =
         durability == null ? Durability.DURABILITY_UNSPECIFIED : Durabilities.parse(durability);
     try (TrivetClient client = connection.connect()) {
@@ -84,7 +94,8 @@ public final class VolumeCommand {
               .setName(name)
               .setQuotaBytes(quotaBytes)
               .setDurability(rule)
-              .setShared(isShared)
+              .setShared(SharingModes.isShared(isShared, mode))
+              .setSharing(mode)
               .setIfAbsent(ifAbsent);
       if (root != null) {
         request.setRoot(root);
@@ -172,6 +183,9 @@ public final class VolumeCommand {
     output.line("mounted:  " + (holders.isEmpty() ? mounted(volume) : holders.getFirst()));
     holders.stream().skip(1).forEach(holder -> output.line("          " + holder));
     output.line("shared:   " + (volume.getShared() ? "yes" : "no"));
+    if (volume.getShared()) {
+      output.line("sharing:  " + SharingModes.nameOf(volume.getSharing()));
+    }
     output.line("created:  " + Instant.ofEpochMilli(volume.getCreatedMillis()));
     output.line("owner:    " + owner(volume));
     output.line("durable:  at " + Durabilities.nameOf(volume.getDurability()));
@@ -262,6 +276,11 @@ public final class VolumeCommand {
                   "Allow several mounts at once, or with =false only one. Applies to later mounts.")
           @Nullable Boolean isShared,
       @Option(
+              names = "--sharing",
+              paramLabel = "strict|delegated",
+              description = "The new mode of a shared volume. Its mounts follow at once.")
+          @Nullable String sharing,
+      @Option(
               names = "--dismiss-conflict",
               description = "Clear the verdict's finding that two mounts wrote a mapped file.")
           boolean dismissesConflict) {
@@ -269,12 +288,14 @@ public final class VolumeCommand {
         && owner == null
         && durability == null
         && isShared == null
+        && sharing == null
         && !dismissesConflict) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "nothing to change: give --quota, --owner, --durability, --shared or --dismiss-conflict");
+          "nothing to change: give --quota, --owner, --durability, --shared, --sharing or --dismiss-conflict");
     }
     UpdateVolume.Builder change =
         UpdateVolume.newBuilder().setName(name).setDismissConflict(dismissesConflict);
+    change.setSharing(SharingModes.parse(sharing));
     if (quota != null) {
       change.setQuotaBytes(Quantities.size("--quota", quota, output::hint));
     }
@@ -288,7 +309,11 @@ public final class VolumeCommand {
       change.setOwner(owner);
     }
     try (TrivetClient client = connection.connect()) {
-      print(client.volumes().update(change.build()), output);
+      VolumeRecord volume = client.volumes().update(change.build());
+      print(volume, output);
+      if (sharing != null && !volume.getShared()) {
+        output.hint("The volume is not shared, so its mode has no effect until you add --shared.");
+      }
       return 0;
     }
   }
@@ -419,6 +444,9 @@ public final class VolumeCommand {
                     + ", quota "
                     + quota(volume)
                     + (volume.getShared() ? ", shared" : "")
+                    + (volume.getShared() && volume.getSharing() == Sharing.SHARING_DELEGATED
+                        ? ", delegated"
+                        : "")
                     + (volume.getOwner().isEmpty() ? "" : ", owner " + volume.getOwner())));
   }
 

@@ -48,7 +48,13 @@ record WantedVolume(
             .setNamespace(request.getParametersOrDefault(ControllerService.CLAIM_NAMESPACE, ""))
             .setName(request.getParametersOrDefault(ControllerService.CLAIM_NAME, ""))
             .build();
-    return new WantedVolume(name, request.getCapacityRange(), isShared, source, options, claim);
+    return new WantedVolume(
+        name,
+        request.getCapacityRange(),
+        isShared,
+        source,
+        isShared ? options : options.withoutSharingMode(),
+        claim);
   }
 
   private static String source(VolumeContentSource content) {

@@ -13,9 +13,11 @@ import { describeSchedule, keepsFewer, parseSchedule, scheduleFields } from "./s
 const NAME_FIELD = { name: "name", label: "Name", required: true };
 const FSYNC = "DURABILITY_FSYNC";
 const CLOSE = "DURABILITY_CLOSE";
+const STRICT = "SHARING_STRICT";
+const DELEGATED = "SHARING_DELEGATED";
 
-/** @param {{shared: boolean, durability: string}} settings */
-function settingsFields({ shared, durability }) {
+/** @param {{shared: boolean, sharing: string, durability: string}} settings */
+function settingsFields({ shared, sharing, durability }) {
   return [
     {
       name: "shared",
@@ -23,6 +25,17 @@ function settingsFields({ shared, durability }) {
       label: "Shared",
       defaultChecked: shared,
       hint: "Several servers can mount it at once. Leave this off for a database.",
+    },
+    {
+      name: "sharing",
+      type: "select",
+      label: "Sharing mode",
+      value: sharing,
+      options: [
+        [DELEGATED, "Delegated, fast for files that one server uses"],
+        [STRICT, "Strict, the cluster decides every change"],
+      ],
+      hint: "Applies only to a shared volume.",
     },
     {
       name: "durability",
@@ -43,7 +56,7 @@ export function createVolume() {
     fields: [
       NAME_FIELD,
       quotaField(),
-      ...settingsFields({ shared: false, durability: FSYNC }),
+      ...settingsFields({ shared: false, sharing: DELEGATED, durability: FSYNC }),
       scheduleFields(),
       ROOT_FIELDS,
     ],
@@ -52,12 +65,14 @@ export function createVolume() {
     async submit(values) {
       const schedule = parseSchedule(values);
       const root = parseRoot(values);
-      const method = root ? "Volumes/CreateVolumeWithRoot" : "Volumes/CreateVolume";
+      const sharing = values.shared && values.sharing === DELEGATED ? DELEGATED : undefined;
+      const method = root || sharing ? "Volumes/CreateVolumeWithRoot" : "Volumes/CreateVolume";
       // Defaults are left out, because a cluster at a low feature level rejects these fields.
       const { volume } = await call(method, {
         name: values.name.trim(),
         quotaBytes: parseSize(values.quota),
         shared: Boolean(values.shared),
+        sharing,
         durability: values.durability === FSYNC ? undefined : values.durability,
         snapshotSchedule: describeSchedule(schedule) ? schedule : undefined,
         root,
@@ -82,15 +97,23 @@ export function resizeVolume({ name, quotaBytes, usedBytes }) {
 }
 
 /** @param {Message} volume */
-export function configureVolume({ name, shared, durability, holders }) {
-  const before = { shared, durability: durability === FSYNC ? FSYNC : CLOSE };
+export function configureVolume({ name, shared, sharing, durability, holders }) {
+  const before = {
+    shared,
+    sharing: sharing === DELEGATED ? DELEGATED : STRICT,
+    durability: durability === FSYNC ? FSYNC : CLOSE,
+  };
   showForm({
     title: `Settings of ${name}`,
-    text: holders.length > 0 ? "A change of sharing applies only to new mounts." : undefined,
+    text: holders.length > 0 ? "Turning Shared on or off applies only to new mounts." : undefined,
     fields: settingsFields(before),
     action: "Save",
     async submit(values) {
-      const after = { shared: Boolean(values.shared), durability: values.durability };
+      const after = {
+        shared: Boolean(values.shared),
+        sharing: values.sharing,
+        durability: values.durability,
+      };
       const changes = Object.entries(after).filter(([field, value]) => value !== before[field]);
       if (changes.length > 0) {
         await call("Volumes/UpdateVolume", { name, ...Object.fromEntries(changes) });

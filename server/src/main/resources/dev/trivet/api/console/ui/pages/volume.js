@@ -61,11 +61,13 @@ export function VolumePage({ params: { name = "" } }) {
 
 /** @param {Message} volume */
 function factsOf(volume) {
+  const mode = volume.sharing === "SHARING_DELEGATED" ? "Delegated" : "Strict";
   return [
     ["Used", h(Usage, { volume })],
     ["Files and directories", count(volume.inodeCount)],
     volume.snapshotBytes > 0 && ["Only in snapshots", size(volume.snapshotBytes)],
     ["Access", volume.shared ? h(Badge, { tone: "accent" }, "Shared") : "One server"],
+    volume.shared && ["Sharing mode", mode],
     ["Durability", volume.durability === "DURABILITY_FSYNC" ? "On fsync" : "On close"],
     volume.holders.length === 0 && ["Used by", h(Muted, null, "Not mounted")],
     ["Owner", volume.owner ? h(Name, { text: volume.owner }) : h(Muted, null, "None")],
