@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
@@ -190,7 +192,7 @@ final class CrashModelIT {
   private static MountState.Settings settings(Random random) {
     List<Duration> lingers = List.of(Duration.ZERO, Duration.ofMillis(1), TestMount.NEVER);
     return new MountState.Settings(
-        new WriteBudget(random.nextInt(4) == 0 ? 700_000 : 64 << 20),
+        new WriteMemory(random.nextInt(4) == 0 ? 700_000 : 64 << 20),
         random.nextBoolean() ? 2000 : 1 << 20,
         lingers.get(random.nextInt(lingers.size())),
         Clock.systemUTC());

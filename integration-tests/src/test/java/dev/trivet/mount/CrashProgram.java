@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.mount.FileModel.Node;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileTypes;

@@ -10,6 +10,7 @@ import dev.trivet.api.ApiNode;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.journal.Journal;

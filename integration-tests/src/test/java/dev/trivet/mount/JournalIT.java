@@ -12,8 +12,11 @@ import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.changes.Changes;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.mount.journal.Futures;
-import dev.trivet.mount.journal.JournalEntry;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -76,7 +79,7 @@ final class JournalIT extends InProcessMounts {
 
   @Test
   void aClosedFileIsCommittedWithoutAnFsync() {
-    crashAndMountAgain(MountState.Settings.of(WriteBudget.ofHeap()));
+    crashAndMountAgain(MountState.Settings.of(WriteMemory.ofHeap()));
 
     put("file", bytes(1000));
 
@@ -305,7 +308,7 @@ final class JournalIT extends InProcessMounts {
 
   @Test
   void aMountWhoseMemoryIsTakenByOthersWritesThrough() {
-    WriteBudget budget = new WriteBudget(MIB);
+    WriteMemory budget = new WriteMemory(MIB);
     crashAndMountAgain(MountState.Settings.of(budget));
     OpenFile file = mount.create("file");
     budget.add(MIB);
@@ -317,7 +320,7 @@ final class JournalIT extends InProcessMounts {
 
   @Test
   void aMountThatEndsReturnsItsMemoryToTheSharedBudget() {
-    WriteBudget budget = new WriteBudget(MIB);
+    WriteMemory budget = new WriteMemory(MIB);
     crashAndMountAgain(MountState.Settings.of(budget));
     mount.write(mount.create("lost"), 0, bytes(900_000));
     crashAndMountAgain(MountState.Settings.of(budget));
@@ -374,7 +377,8 @@ final class JournalIT extends InProcessMounts {
   }
 
   private void propose(Operation.Builder operation) {
-    var _ = mount.state.changes().propose(operation, null, JournalEntry.Listener.NONE);
+    Changes changes = mount.state.changes();
+    var _ = changes.make(() -> changes.propose(operation));
   }
 
   private static ErrorCode noSpaceAfter(CompletableFuture<Void> release) {

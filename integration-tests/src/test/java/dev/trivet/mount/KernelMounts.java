@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.resume.RequestObserver;

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.internal.requests.DirectoryStream;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Rename;
@@ -154,7 +157,7 @@ final class MountCacheIT extends InProcessMounts {
     put("old", bytes(10));
     put("new", bytes(20));
     long old = Objects.requireNonNull(mount.state.names().lookup(ROOT, name("old"))).getInode();
-    ReplacedFiles replaced = new ReplacedFiles(mount.state);
+    VolumeFiles replaced = new VolumeFiles(mount.state);
 
     replaced.rename(rename("new", "old"));
 

@@ -7,6 +7,8 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.frames.Frames;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;

@@ -2,6 +2,8 @@ package dev.trivet.mount;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.FileSystem;
@@ -61,7 +63,8 @@ final class SharingMount implements AutoCloseable {
     this.channel = channel;
     LongSupplier clock = () -> System.nanoTime() + skippedNanos.get();
     session = VolumeSession.open(channel.withFrames(), request.setCanShare(true), clock);
-    shared = SharingSession.join(session, TestMount.settings(cacheBytes, TestMount.NEVER));
+    shared =
+        SharedMount.join(MountState.open(session, TestMount.settings(cacheBytes, TestMount.NEVER)));
   }
 
   /** As for a request, the result counts only if the session is certainly live afterwards. */
@@ -176,6 +179,10 @@ final class SharingMount implements AutoCloseable {
   /** Moves the session's clock forward. */
   void skip(Duration time) {
     skippedNanos.addAndGet(time.toNanos());
+  }
+
+  boolean owns(long inode) {
+    return shared.files().owns(inode);
   }
 
   boolean holdsLease() {

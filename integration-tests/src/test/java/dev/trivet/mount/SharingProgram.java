@@ -10,6 +10,8 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.mount.shared.SharedLocks;

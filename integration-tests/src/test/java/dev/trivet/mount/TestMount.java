@@ -4,7 +4,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.internal.requests.DirectoryStream;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.CloseSessionRequest;
@@ -67,7 +72,7 @@ final class TestMount implements AutoCloseable {
 
   static MountState.Settings settings(long cacheBytes, Duration linger) {
     return new MountState.Settings(
-        new WriteBudget(64 << 20), cacheBytes, linger, Clock.systemUTC());
+        new WriteMemory(64 << 20), cacheBytes, linger, Clock.systemUTC());
   }
 
   static ByteString name(String text) {

@@ -6,8 +6,14 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.PeriodicWriteBack;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.files.internal.sharing.FrontEnd;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.mount.internal.process.ServedMount;
+import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.kernel.BootClock;
 import dev.trivet.mount.kernel.FuseConnection;
 import dev.trivet.mount.kernel.MountOptions;
@@ -53,7 +59,7 @@ final class LocalMount implements ServedMount {
     this.files = files;
     this.fileSystem = fileSystem;
     this.connection = connection;
-    this.periodicWriteBack = new PeriodicWriteBack(fileSystem);
+    this.periodicWriteBack = new PeriodicWriteBack(fileSystem::writeBackOld);
   }
 
   static LocalMount open(
@@ -104,8 +110,8 @@ final class LocalMount implements ServedMount {
 
   private static FileSystemSource start(VolumeSession session, MountState.Settings settings) {
     return session.isShared()
-        ? SharingSession.join(session, settings)
-        : new ExclusiveFiles(MountState.open(session, settings), session.isReadOnly());
+        ? SharedMount.join(MountState.open(session, settings))
+        : VolumeFiles.open(session, settings, FrontEnd.NONE);
   }
 
   /** Mounts the volume of a session, which is closed if this fails. */
@@ -118,7 +124,7 @@ final class LocalMount implements ServedMount {
     FileSystemSource files = null;
     boolean isServed = false;
     try {
-      files = start(session, MountState.Settings.of(budget));
+      files = start(session, budget.settings());
       VolumeFileSystem fileSystem = new VolumeFileSystem(session, files, observer);
       FuseConnection connection =
           FuseConnection.mount(
@@ -147,7 +153,7 @@ final class LocalMount implements ServedMount {
     VolumeSession session = attach(client, volume, "simulation");
     FileSystemSource files = null;
     try {
-      files = start(session, MountState.Settings.of(WriteBudget.ofHeap()));
+      files = start(session, WriteBudget.ofHeap().settings());
       VolumeFileSystem fileSystem = new VolumeFileSystem(session, files);
       try (SimulatedKernel kernel = new SimulatedKernel(fileSystem)) {
         T result = program.run(kernel);

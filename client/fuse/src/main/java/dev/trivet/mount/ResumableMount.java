@@ -4,6 +4,10 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.kernel.BootClock;
 import dev.trivet.mount.kernel.Descriptor;
 import dev.trivet.mount.kernel.FuseConnection;
@@ -195,17 +199,16 @@ public final class ResumableMount {
 
   private static FileSystemSource start(
       VolumeSession session, WriteBudget budget, ResumeFile file, SuspendedMount saved, long base) {
-    MountState.Settings settings = MountState.Settings.of(budget);
+    MountState state = MountState.open(session, budget.settings());
     Function<FileSystem, Handover> openFiles =
         files -> OpenInodes.load(files, file.openFiles(), saved.getLostWritesList());
     if (session.isShared()) {
-      return SharingSession.resume(
-          session, settings, new SharedMount.Resumption(base, openFiles, saved.getLocksList()));
+      return SharedMount.resume(
+          state, new SharedMount.Resumption(base, openFiles, saved.getLocksList()));
     }
-    MountState state = MountState.open(session, settings);
-    ExclusiveFiles files = new ExclusiveFiles(state, session.isReadOnly());
+    VolumeFiles files = new VolumeFiles(state);
     try {
-      state.files().takeOver(openFiles.apply(files));
+      openFiles.apply(files).restore(files);
       return files;
     } catch (RuntimeException e) {
       files.close();

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.FileTypes;
@@ -63,7 +67,7 @@ final class ColdMountTest {
   @Test
   void syncingEveryListedFileAndItsDirectoryCostsOnlyTheListing() {
     try (MountState state = mount(32 << 20)) {
-      ExclusiveFiles files = new ExclusiveFiles(state, false);
+      VolumeFiles files = new VolumeFiles(state);
 
       List<DirectoryName> page = files.list(ROOT, ByteString.EMPTY);
       while (!page.isEmpty()) {
@@ -79,7 +83,7 @@ final class ColdMountTest {
   @Test
   void filesThatAreOpenedWithoutAListingAreFetchedInPages() {
     try (MountState state = mount(32 << 20)) {
-      syncFromLast(new ExclusiveFiles(state, false), LAST - FIRST + 1);
+      syncFromLast(new VolumeFiles(state), LAST - FIRST + 1);
 
       assertThat(requests).hasSizeLessThan(8);
     }
@@ -88,7 +92,7 @@ final class ColdMountTest {
   @Test
   void aCacheThatIsHalfFullFetchesOnlyTheNamesThatAreAskedFor() {
     try (MountState state = mount(200 << 10)) {
-      syncFromLast(new ExclusiveFiles(state, false), 10);
+      syncFromLast(new VolumeFiles(state), 10);
 
       assertThat(Collections.frequency(requests, "ReadDirectory")).isOne();
     }
@@ -99,19 +103,19 @@ final class ColdMountTest {
         MountState.open(
             session,
             new MountState.Settings(
-                WriteBudget.ofHeap(), cacheBytes, Duration.ZERO, Clock.systemUTC()));
+                WriteMemory.ofHeap(), cacheBytes, Duration.ZERO, Clock.systemUTC()));
     var _ = state.attributes().get(ROOT);
     requests.clear();
     return state;
   }
 
-  private static void syncFromLast(ExclusiveFiles files, int count) {
+  private static void syncFromLast(VolumeFiles files, int count) {
     for (int i = 0; i < count; i++) {
       sync(files, name(LAST - i));
     }
   }
 
-  private static void sync(ExclusiveFiles files, ByteString name) {
+  private static void sync(VolumeFiles files, ByteString name) {
     Attributes found = Objects.requireNonNull(files.lookup(ROOT, name));
     long inode = found.getInode();
     assertThat(inode).isEqualTo(number(name));

@@ -6,6 +6,13 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.OpenFiles;
+import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.RequestFile;
@@ -57,9 +64,9 @@ final class VolumeFileSystemTest {
     node = SmallNode.with(cluster);
     client = TrivetClient.connect(List.of(node.endpoint()));
     session = VolumeSession.open(client.channel(), "volume", "test", TIME_TO_LIVE, now::get);
-    state = MountState.open(session, MountState.Settings.of(WriteBudget.ofHeap()));
+    state = MountState.open(session, MountState.Settings.of(WriteMemory.ofHeap()));
     files = state.files();
-    fileSystem = new VolumeFileSystem(session, new ExclusiveFiles(state, false));
+    fileSystem = new VolumeFileSystem(session, new VolumeFiles(state));
   }
 
   @AfterEach

@@ -13,4 +13,9 @@ abstract sealed class Cached permits Inode, Directory.Name {
 
   /** Whether something other than an uncommitted change keeps the entry in the cache. */
   abstract boolean isPinned();
+
+  /** The entry cannot be evicted before the journal is committed up to this number. */
+  long keptUntil() {
+    return sequence;
+  }
 }

@@ -75,6 +75,19 @@ final class Directory {
     }
   }
 
+  /** Starts again with nothing known, and returns the removed entries. */
+  List<Name> clear() {
+    List<Name> removed = new ArrayList<>(present.values());
+    removed.addAll(absent.values());
+    present.clear();
+    absent.clear();
+    evicted.clear();
+    scannedTo = ByteString.EMPTY;
+    isScanned = false;
+    parent = 0;
+    return removed;
+  }
+
   /** Whether a name that is not cached certainly does not exist. */
   boolean excludes(ByteString name) {
     return isCovered(name) && !evicted.mayContain(name);

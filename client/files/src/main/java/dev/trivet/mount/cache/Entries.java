@@ -54,10 +54,22 @@ final class Entries {
     entry.sequence = sequence;
     Directory.Name replaced = directory.directory().put(entry);
     if (replaced != null) {
+      entry.sequence = Math.max(sequence, replaced.sequence);
       forget(replaced);
     }
     touch(entry);
     touch(directory);
+  }
+
+  /** As {@link #inode}, but does not count as a use. */
+  @Nullable Inode peek(long number) {
+    return inodes.get(number);
+  }
+
+  /** Forgets all that is known about the names of a directory. */
+  void clearNames(Inode directory) {
+    directory.directory().clear().forEach(this::forget);
+    recount(directory);
   }
 
   void touch(Cached entry) {
@@ -71,7 +83,7 @@ final class Entries {
     int skipped = 0;
     while (heapBytes > allowedBytes && skipped < MAX_SKIPPED) {
       Cached oldest = byLastUse.getFirst();
-      if (oldest.sequence > sequence || oldest.isPinned()) {
+      if (oldest.keptUntil() > sequence || oldest.isPinned()) {
         byLastUse.addLast(oldest);
         skipped++;
         continue;

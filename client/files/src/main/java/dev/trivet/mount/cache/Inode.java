@@ -1,8 +1,10 @@
 package dev.trivet.mount.cache;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.xattr.Xattrs;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,18 +14,41 @@ import org.jspecify.annotations.Nullable;
  * released, unless the inode is pinned.
  */
 public final class Inode extends Cached {
-  private static final int OVERHEAD_BYTES = 288;
+  /** The validity of what no change has outdated. */
+  static final long CURRENT = Long.MAX_VALUE;
+
+  /** The validity of what no call may use. */
+  static final long NEVER = -1;
+
+  private static final int OVERHEAD_BYTES = 320;
   private static final int XATTR_OVERHEAD_BYTES = 120;
 
   private final long number;
   private final @Nullable Directory directory;
   private Attributes attributes;
   private long bufferedEnd;
+  private long appendedBytes;
   private long uncommittedBytes;
   private int pins;
 
   /** Null until they are loaded or changed. */
   @Nullable Xattrs xattrs;
+
+  /**
+   * The last position of the feed at which the attributes are known to be right. It is {@link
+   * #NEVER} once another mount has asked to own the inode.
+   */
+  long validUntil = CURRENT;
+
+  long xattrsValidUntil = NEVER;
+
+  /** The journal entry of the last proposal that uses the inode. */
+  long proposedSequence;
+
+  /** A buffered change of a file that the mount does not own, and when it was made. */
+  private @Nullable SetAttributes bufferedChange;
+
+  private long bufferedNanos;
 
   Inode(Attributes attributes) {
     this.number = attributes.getInode();
@@ -45,15 +70,32 @@ public final class Inode extends Cached {
 
   /** The attributes that programs see: with the size of writes that are not in the journal yet. */
   public Attributes visibleAttributes() {
-    if (uncommittedBytes == 0) {
+    if (uncommittedBytes == 0 && bufferedChange == null) {
       return attributes;
     }
-    long size = Math.max(attributes.getSizeBytes(), bufferedEnd);
+    long size = Math.max(attributes.getSizeBytes(), bufferedEnd) + appendedBytes;
     long stored = attributes.getStoredBytes();
-    return attributes.toBuilder()
-        .setSizeBytes(size)
-        .setStoredBytes(Math.max(stored, Math.min(size, stored + uncommittedBytes)))
-        .build();
+    Attributes.Builder visible =
+        attributes.toBuilder()
+            .setSizeBytes(size)
+            .setStoredBytes(Math.max(stored, Math.min(size, stored + uncommittedBytes)));
+    if (bufferedChange != null) {
+      InodeRules.change(
+          visible, bufferedChange, Math.max(bufferedNanos, attributes.getChangeTimeNanos()));
+    }
+    return visible.build();
+  }
+
+  /** Keeps the times of an owner's buffered writes, which the cluster does not have yet. */
+  void replace(Attributes stored) {
+    attributes =
+        bufferedEnd == 0 || bufferedChange != null
+            ? stored
+            : stored.toBuilder()
+                .setModifyTimeNanos(attributes.getModifyTimeNanos())
+                .setChangeTimeNanos(
+                    Math.max(stored.getChangeTimeNanos(), attributes.getChangeTimeNanos()))
+                .build();
   }
 
   /** The caller must also record the change in the journal, or keep the inode pinned. */
@@ -71,7 +113,24 @@ public final class Inode extends Cached {
    */
   public void setBuffered(long end, long bytes) {
     bufferedEnd = end;
+    appendedBytes = 0;
     uncommittedBytes = bytes;
+  }
+
+  /** As {@link #setBuffered}, for data whose offset the cluster will choose. */
+  public void setAppended(long bytes) {
+    setBuffered(0, bytes);
+    appendedBytes = bytes;
+  }
+
+  /** Shows a change on top of whatever attributes the cluster reports; null ends that. */
+  public void setBufferedChange(@Nullable SetAttributes change, long timeNanos) {
+    bufferedChange = change;
+    bufferedNanos = timeNanos;
+  }
+
+  public @Nullable SetAttributes bufferedChange() {
+    return bufferedChange;
   }
 
   public boolean isDirectory() {
@@ -115,5 +174,10 @@ public final class Inode extends Cached {
   @Override
   boolean isPinned() {
     return pins > 0 || (directory != null && directory.hasCachedNames());
+  }
+
+  @Override
+  long keptUntil() {
+    return Math.max(sequence, proposedSequence);
   }
 }

@@ -1,14 +1,17 @@
 package dev.trivet.mount.cache;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.proto.files.Attributes;
-import dev.trivet.proto.files.DirectoryEntry;
+import dev.trivet.proto.sharing.ReadSharedRequest;
+import dev.trivet.proto.sharing.ReadSharedResponse;
+import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.xattr.Xattrs;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,25 +26,46 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: an entry, including that of a removed name or inode, stays cached until its last
  * change is committed and every request that was sent before that commit has returned. So whatever
- * is missing from the cache is current in any response, and loading only adds missing entries.
+ * is missing from the cache is current in any response, and loading only adds missing entries. For
+ * what other mounts change, see {@link FeedUpdates}.
  */
 public final class MetadataCache {
-  private static final int PAGE_NAMES = 256;
-
-  private final MetadataSource source;
   private final LongSupplier committedSequence;
+  private final LongConsumer awaitCommit;
   private final Entries entries;
+  private final FeedUpdates feed;
+  private final Loader loader;
+  private final boolean isShared;
 
-  /** For the requests in flight: the committed sequence number when each was sent, and a count. */
-  private final NavigableMap<Long, Integer> requests = new TreeMap<>();
+  /** The running body may use what was right at this position of the feed, or later. */
+  private long neededPosition;
+
+  private long lastProposal;
 
   /**
    * @param committedSequence the journal's last committed sequence number; must not block
    */
   public MetadataCache(MetadataSource source, LongSupplier committedSequence, long limitBytes) {
-    this.source = source;
+    this(new SourceReads(source), committedSequence, sequence -> {}, limitBytes);
+  }
+
+  /**
+   * Creates the cache of a shared volume.
+   *
+   * @param reads completes and sends a request; returns when the feed is applied up to the response
+   * @param awaitCommit waits until a journal entry is committed or rejected
+   */
+  public MetadataCache(
+      Function<ReadSharedRequest.Builder, ReadSharedResponse> reads,
+      LongSupplier committedSequence,
+      LongConsumer awaitCommit,
+      long limitBytes) {
     this.committedSequence = committedSequence;
+    this.awaitCommit = awaitCommit;
     this.entries = new Entries(limitBytes);
+    this.feed = new FeedUpdates(entries);
+    this.loader = new Loader(this, entries, feed, reads, committedSequence);
+    this.isShared = !(reads instanceof SourceReads);
   }
 
   /**
@@ -49,9 +73,12 @@ public final class MetadataCache {
    * do all its lookups before its first change.
    */
   public <T extends @Nullable Object> T run(Supplier<T> body) {
+    long began = Long.MAX_VALUE;
     while (true) {
       try {
         synchronized (this) {
+          began = Math.min(began, feed.position());
+          neededPosition = began;
           T result = body.get();
           trim();
           return result;
@@ -65,9 +92,16 @@ public final class MetadataCache {
     }
   }
 
+  /**
+   * For a body to throw: it is run again after a step that may block, which runs without the lock.
+   */
+  public static RuntimeException retryAfter(Runnable step) {
+    return new CacheMiss(step);
+  }
+
   /** Evicts what exceeds the limit, which falls when other mounts need the budget. */
   public synchronized void trim() {
-    entries.trim(requests.isEmpty() ? committedSequence.getAsLong() : requests.firstKey());
+    entries.trim(loader.includedSequence());
   }
 
   /** Gives this cache's part of the process's budget back, when the mount has ended. */
@@ -81,16 +115,127 @@ public final class MetadataCache {
   }
 
   /**
-   * An inode, which may be one that was removed recently.
-   *
-   * @throws dev.trivet.errors.TrivetException NO_ENTRY
+   * An inode, which may be one that was removed recently. If it is gone, the run fails with
+   * NO_ENTRY, or on a shared volume with ESTALE, which makes the kernel look its name up again.
    */
   public Inode inode(long number) {
     Inode inode = entries.inode(number);
-    if (inode == null) {
-      throw new CacheMiss(() -> loadInode(number));
+    if (inode == null || inode.validUntil < neededPosition) {
+      throw missingInode(
+          number,
+          () -> {
+            throw isShared ? new ErrnoException(Errno.ESTALE) : gone(number);
+          });
     }
     return inode;
+  }
+
+  /** As {@link #inode}, for a caller that does not need current attributes. Fails with NO_ENTRY. */
+  public Inode reference(long number) {
+    Inode inode = entries.inode(number);
+    if (inode == null || inode.validUntil == Inode.NEVER) {
+      throw missingInode(
+          number,
+          () -> {
+            throw gone(number);
+          });
+    }
+    return inode;
+  }
+
+  /** The cluster's attributes cannot replace ones that stand for uncommitted entries. */
+  private CacheMiss missingInode(long number, Runnable ifGone) {
+    Inode outdated = entries.peek(number);
+    long sequence = outdated == null ? 0 : outdated.sequence;
+    if (sequence > committedSequence.getAsLong()) {
+      return new CacheMiss(() -> awaitCommit.accept(sequence));
+    }
+    return new CacheMiss(
+        () -> {
+          if (!loader.loadInode(number)) {
+            ifGone.run();
+          }
+        });
+  }
+
+  private static RuntimeException gone(long number) {
+    return ErrorCode.NO_ENTRY.exception("inode " + number + " does not exist");
+  }
+
+  /**
+   * Whether the cache knows an inode's state at the end of the journal, as accepting a change
+   * requires.
+   */
+  public boolean isSettled(Inode inode) {
+    return inode.validUntil == Inode.CURRENT
+        && inode.proposedSequence <= committedSequence.getAsLong();
+  }
+
+  /**
+   * Repeats the run until an inode {@link #isSettled}. The rest of the body sees nothing outdated.
+   */
+  public void requireSettled(Inode inode) {
+    neededPosition = feed.position();
+    if (!isSettled(inode)) {
+      long proposed = inode.proposedSequence;
+      if (proposed > committedSequence.getAsLong()) {
+        throw new CacheMiss(() -> awaitCommit.accept(proposed));
+      }
+      inode(inode.number());
+    }
+  }
+
+  /** A proposal in the journal may change an inode, which stays cached until it is decided. */
+  public void proposed(Inode inode, long sequence) {
+    inode.proposedSequence = sequence;
+    lastProposal = sequence;
+  }
+
+  /** Applies the next change of a shared volume's feed. */
+  public synchronized void apply(VolumeChange change) {
+    long committed = committedSequence.getAsLong();
+    feed.apply(change, committed, loader.isLoading() || lastProposal > committed);
+    trim();
+  }
+
+  /** Replaces outdated attributes by those at an applied position of the feed. */
+  public synchronized void refresh(Attributes stored, long position) {
+    if (entries.peek(stored.getInode()) != null) {
+      feed.merge(stored, position, committedSequence.getAsLong());
+    }
+  }
+
+  /** Takes an inode's attributes from the result of a proposal, whose change has been applied. */
+  public void decided(Attributes stored, long position, long sequence) {
+    feed.merge(stored, position, sequence);
+    Inode inode = entries.peek(stored.getInode());
+    if (inode != null && inode.proposedSequence == sequence) {
+      inode.proposedSequence = 0;
+    }
+  }
+
+  /**
+   * As {@link #decided}, for an inode that the proposal has created. A directory is known to be
+   * empty.
+   */
+  public void created(Attributes stored, long position) {
+    if (entries.peek(stored.getInode()) == null
+        && feed.validity(stored.getInode(), position) == Inode.CURRENT) {
+      add(stored);
+    }
+  }
+
+  /** Whether the journal has no uncommitted entry for an inode. */
+  public synchronized boolean isCommitted(long number) {
+    Inode inode = entries.peek(number);
+    return inode == null || inode.keptUntil() <= committedSequence.getAsLong();
+  }
+
+  /** Whether a name is cached and refers to an inode. */
+  public synchronized boolean hasName(long parent, ByteString name, long number) {
+    Inode directory = entries.peek(parent);
+    Directory.Name entry = directory == null ? null : directory.directory().get(name);
+    return entry != null && entry.value.inode() == number;
   }
 
   /** The inode that a name refers to; null if there is no such name. */
@@ -101,13 +246,24 @@ public final class MetadataCache {
       if (parent.isRemoved() || directory.excludes(name)) {
         return null;
       }
-      throw miss(parent, () -> loadName(parent, name));
+      throw miss(parent, () -> loader.loadName(parent, name));
     }
     entries.touch(entry);
     if (entry.value.inode() == 0) {
       return null;
     }
-    Inode inode = inode(entry.value.inode());
+    long number = entry.value.inode();
+    Inode inode = entries.inode(number);
+    if (inode == null || inode.validUntil < neededPosition) {
+      // If another mount has removed the inode, the response also brings the change of its name.
+      throw missingInode(
+          number,
+          () -> {
+            if (hasName(parent.number(), name, number)) {
+              throw gone(number);
+            }
+          });
+    }
     if (inode.isDirectory()) {
       inode.directory().parent = parent.number();
     }
@@ -117,9 +273,11 @@ public final class MetadataCache {
   /** The inode of a listed name, if the name still refers to it and both are cached. */
   public @Nullable Inode peek(Inode parent, DirectoryName listed) {
     Directory.Name entry = parent.directory().get(listed.name());
-    return entry != null && entry.value.inode() == listed.inode()
-        ? entries.inode(listed.inode())
-        : null;
+    Inode inode =
+        entry != null && entry.value.inode() == listed.inode()
+            ? entries.inode(listed.inode())
+            : null;
+    return inode != null && inode.validUntil == Inode.CURRENT ? inode : null;
   }
 
   public boolean isEmpty(Inode inode) {
@@ -130,14 +288,14 @@ public final class MetadataCache {
     if (directory.listIfKnown(ByteString.EMPTY, 1) != null) {
       return true;
     }
-    throw miss(inode, () -> loadUntilName(inode));
+    throw miss(inode, () -> loader.loadUntilName(inode));
   }
 
   /** The number of a directory's parent; the root is its own parent. */
   public long parent(Inode inode) {
     long parent = inode.directory().parent;
     if (parent == 0 && !inode.isRemoved()) {
-      throw miss(inode, () -> loadPage(inode, ByteString.EMPTY));
+      throw miss(inode, () -> loader.loadParent(inode));
     }
     return parent == 0 ? inode.number() : parent;
   }
@@ -147,8 +305,8 @@ public final class MetadataCache {
     if (inode.attributes().getXattrBytes() == 0) {
       return Xattrs.NONE;
     }
-    if (inode.xattrs == null) {
-      throw miss(inode, () -> loadXattrs(inode));
+    if (inode.xattrs == null || inode.xattrsValidUntil < neededPosition) {
+      throw miss(inode, () -> loader.loadXattrs(inode));
     }
     return inode.xattrs;
   }
@@ -156,6 +314,7 @@ public final class MetadataCache {
   /** Replaces the extended attributes of an inode. The caller must call {@link #changed}. */
   public void setXattrs(Inode inode, Xattrs xattrs) {
     inode.xattrs = xattrs;
+    inode.xattrsValidUntil = Inode.CURRENT;
     inode.update(each -> each.setXattrBytes(xattrs.sizeBytes()));
     entries.touch(inode);
   }
@@ -187,22 +346,32 @@ public final class MetadataCache {
    * called without the lock.
    */
   public List<DirectoryName> list(long number, ByteString after) {
-    Inode inode =
-        run(
-            () -> {
-              Inode found = inode(number);
-              found.pin();
-              return found;
-            });
-    try {
-      List<DirectoryName> known =
+    while (true) {
+      Inode inode =
           run(
-              () ->
-                  inode.isRemoved() ? List.of() : inode.directory().listIfKnown(after, PAGE_NAMES));
-      return known != null ? known : loadNames(inode, after);
-    } finally {
-      unpin(inode);
+              () -> {
+                Inode found = reference(number);
+                found.pin();
+                return found;
+              });
+      try {
+        List<DirectoryName> known = listIfKnown(inode, after);
+        List<DirectoryName> names = known != null ? known : loader.loadNames(inode, after);
+        if (names != null) {
+          return names;
+        }
+      } finally {
+        unpin(inode);
+      }
     }
+  }
+
+  private synchronized @Nullable List<DirectoryName> listIfKnown(Inode inode, ByteString after) {
+    List<DirectoryName> names =
+        inode.isRemoved() ? List.of() : inode.directory().listIfKnown(after, Loader.PAGE_NAMES);
+    boolean lacksTypes =
+        isShared && names != null && names.stream().anyMatch(each -> each.mode() == 0);
+    return lacksTypes ? null : names;
   }
 
   /** A miss whose loader needs an inode to stay cached. */
@@ -222,137 +391,9 @@ public final class MetadataCache {
     inode.unpin();
   }
 
-  private void loadXattrs(Inode inode) {
-    load(
-        () -> source.xattrs(inode.number()),
-        found -> {
-          if (inode.xattrs == null) {
-            inode.xattrs = found;
-          }
-          return found;
-        });
-  }
-
-  private void loadInode(long number) {
-    boolean isCached =
-        load(
-            () -> source.attributes(number),
-            found -> (found == null ? entries.inode(number) : entries.addIfAbsent(found)) != null);
-    if (!isCached) {
-      throw ErrorCode.NO_ENTRY.exception("inode " + number + " does not exist");
-    }
-  }
-
-  /**
-   * Reads the first page of a directory in place of a first lookup, which completes a small
-   * directory. Each later lookup scans one more page, so that a large directory soon needs no
-   * requests either. Once the cache is half full, only missing names do that: their pages save
-   * requests even after eviction.
-   */
-  private void loadName(Inode parent, ByteString name) {
-    Directory directory = parent.directory();
-    ByteString scanFrom = scanPosition(directory);
-    boolean isFirst = scanFrom != null && scanFrom.isEmpty();
-    boolean isFound =
-        !isFirst
-            && load(
-                () -> source.lookup(parent.number(), name),
-                found -> {
-                  addIfAbsent(parent, name, found);
-                  return found != null;
-                });
-    if (scanFrom != null && (!isFound || hasRoomToPrefetch())) {
-      loadPage(parent, scanFrom);
-    }
-  }
-
-  private synchronized boolean hasRoomToPrefetch() {
-    return entries.heapBytes() < entries.allowedBytes() / 2;
-  }
-
-  /** Null if the scan is complete. */
-  private synchronized @Nullable ByteString scanPosition(Directory directory) {
-    return directory.isScanned() ? null : directory.scannedTo();
-  }
-
-  /** Afterwards a name of the directory is cached, or it is known to be empty. */
-  private void loadUntilName(Inode inode) {
-    long before = sequenceOf(inode);
-    if (loadNames(inode, ByteString.EMPTY).isEmpty()) {
-      synchronized (this) {
-        if (inode.sequence == before) {
-          inode.directory().scanned(ByteString.EMPTY, null);
-        }
-      }
-    }
-  }
-
-  private synchronized long sequenceOf(Inode inode) {
-    return inode.sequence;
-  }
-
-  /** Skips pages in which every name has an uncommitted removal. */
-  private List<DirectoryName> loadNames(Inode inode, ByteString after) {
-    Page page = loadPage(inode, after);
-    while (page.names().isEmpty() && page.last() != null) {
-      page = loadPage(inode, page.last());
-    }
-    return page.names();
-  }
-
-  /**
-   * @param last where the page ends on the cluster; null at the end of the directory
-   */
-  private record Page(List<DirectoryName> names, @Nullable ByteString last) {}
-
-  private Page loadPage(Inode inode, ByteString after) {
-    return load(
-        () -> source.list(inode.number(), after, PAGE_NAMES),
-        response -> {
-          Directory directory = inode.directory();
-          List<DirectoryEntry> stored = response.getEntriesList();
-          stored.forEach(entry -> addIfAbsent(inode, entry.getName(), entry.getAttributes()));
-          if (directory.parent == 0) {
-            directory.parent = response.getParent();
-          }
-          ByteString last = response.getMore() ? stored.getLast().getName() : null;
-          directory.scanned(after, last);
-          return new Page(directory.list(after, last, PAGE_NAMES), last);
-        });
-  }
-
-  private void addIfAbsent(Inode parent, ByteString name, @Nullable Attributes found) {
-    Inode target = found == null ? null : entries.addIfAbsent(found);
-    Directory.Name cached = parent.directory().get(name);
-    if (cached == null) {
-      entries.putName(parent, nameOf(name, target), 0);
-    } else {
-      entries.touch(cached);
-    }
-  }
-
   private static DirectoryName nameOf(ByteString name, @Nullable Inode target) {
     return target == null
         ? new DirectoryName(name, 0, 0)
         : new DirectoryName(name, target.number(), target.attributes().getMode());
-  }
-
-  /** Sends a request without the lock, and merges its response under the lock. */
-  private <R extends @Nullable Object, T> T load(Supplier<R> request, Function<R, T> merge) {
-    long sequence;
-    synchronized (this) {
-      sequence = committedSequence.getAsLong();
-      requests.merge(sequence, 1, Integer::sum);
-    }
-    try {
-      R response = request.get();
-      synchronized (this) {
-        return merge.apply(response);
-      }
-    } finally {
-      synchronized (this) {
-        requests.computeIfPresent(sequence, (unused, count) -> count == 1 ? null : count - 1);
-      }
-    }
   }
 }

@@ -2,9 +2,9 @@
  * The mount's view of inodes and names: what the cluster has, with the journal's uncommitted
  * changes applied.
  *
- * <p>Start at {@link dev.trivet.mount.cache.MetadataCache}. Entries never expire, because an
- * exclusive mount is the only writer of its volume. The package knows the journal only by its
- * sequence numbers, and the cluster only through {@link dev.trivet.mount.cache.MetadataSource}.
+ * <p>Start at {@link dev.trivet.mount.cache.MetadataCache}. Entries never expire. On a shared
+ * volume, {@code FeedUpdates} applies the volume's changes to them. The package knows the journal
+ * only by its sequence numbers, and the cluster only through {@code Loader}.
  */
 @NullMarked
 package dev.trivet.mount.cache;

@@ -35,7 +35,17 @@ record ContentChange(long inode, long from, long to) {
             : NONE;
       }
       // A node that lacks a new, empty file fails the read instead.
-      case MAKE_NODE, UNLINK, REMOVE_DIRECTORY, RENAME, LINK, RELEASE, RESERVE_INODES, SET_XATTR ->
+      case MAKE_NODE,
+          UNLINK,
+          REMOVE_DIRECTORY,
+          RENAME,
+          LINK,
+          RELEASE,
+          RESERVE_INODES,
+          OFFER_INODES,
+          CLAIM_INODES,
+          RETURN_INODES,
+          SET_XATTR ->
           NONE;
       default -> ANY;
     };

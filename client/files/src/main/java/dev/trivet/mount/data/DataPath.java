@@ -11,6 +11,7 @@ import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.client.internal.session.ExtentUpload;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.ReadFileRequest;
@@ -86,7 +87,7 @@ public final class DataPath {
             this::fetch,
             this::contentVersion,
             READ_AHEAD_CHUNKS,
-            task -> Thread.ofVirtual().name("read-ahead").start(task));
+            task -> Threads.start("read-ahead", task));
   }
 
   /** Of all calls of the session. */

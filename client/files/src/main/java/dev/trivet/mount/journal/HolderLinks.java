@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.proto.journal.JournalRecord;
 import java.time.Duration;
 import java.util.HashMap;
@@ -52,7 +53,7 @@ final class HolderLinks {
     endpoints.addAll(journal.getAddressesList());
     for (String endpoint : endpoints) {
       if (!isConnected(lastMemberAt.getOrDefault(endpoint, 0L)) && connecting.add(endpoint)) {
-        Thread.ofVirtual().name("journal-connect").start(() -> connect(endpoint));
+        Threads.start("journal-connect", () -> connect(endpoint));
       }
     }
   }

@@ -5,6 +5,7 @@ import static com.google.common.base.Preconditions.checkState;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -110,7 +111,7 @@ public final class Journal implements AutoCloseable {
   }
 
   private Journal startSender(JournalTarget target, @Nullable Checkpoints checkpoints) {
-    Thread.ofVirtual().name("volume-journal").start(new JournalSender(this, target, checkpoints));
+    Threads.start("volume-journal", new JournalSender(this, target, checkpoints));
     return this;
   }
 

@@ -87,12 +87,20 @@ public final class JournalEntry {
 
   /** Whether the holders of a journal may store it. */
   boolean isReplicable(JournalRecord journal) {
-    return decision == null && (original == null || original.meetsTermsOf(journal));
+    return !needsCommit() && (original == null || original.meetsTermsOf(journal));
   }
 
   /** Whether its commit may be put off: no caller needs a decision, and it holds little memory. */
   boolean mayAwaitCheckpoint() {
-    return decision == null && (payload == null || payload.inlineBytes() > 0);
+    return !needsCommit() && (payload == null || payload.inlineBytes() > 0);
+  }
+
+  /**
+   * A return is never replayed, so that a mount still owns the files that it reloads after a
+   * replay.
+   */
+  private boolean needsCommit() {
+    return decision != null || operations.getFirst().hasReturnInodes();
   }
 
   /** The first operation, if that is a write. */

@@ -4,6 +4,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
@@ -43,7 +44,7 @@ final class JournalReplicator {
   private static final Semaphore MOUNTS = new Semaphore(Budget.heapPart(8 << 20, 64));
 
   private static final Executor IN_A_SECOND =
-      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Threads::execute);
 
   /** The entries from {@code after + 1} to {@code last}, encoded. */
   private record Append(long after, long last, ByteBuffer bytes) {}

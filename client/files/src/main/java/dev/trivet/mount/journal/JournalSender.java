@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -99,8 +100,7 @@ final class JournalSender implements Runnable {
     }
     return new Batch(
         merged,
-        CompletableFuture.supplyAsync(
-            () -> upload(merged.smallPayloads()), Thread::startVirtualThread));
+        CompletableFuture.supplyAsync(() -> upload(merged.smallPayloads()), Threads::execute));
   }
 
   private WriteExtentResponse upload(List<Payload> payloads) {

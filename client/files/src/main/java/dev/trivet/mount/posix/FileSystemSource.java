@@ -2,7 +2,7 @@ package dev.trivet.mount.posix;
 
 import java.util.List;
 
-/** The file system of a mount, which may be replaced between requests. Thread-safe. */
+/** The file system of a mount, and its life cycle. Thread-safe. */
 public interface FileSystemSource extends AutoCloseable {
   /**
    * The file system for one request. The same thread must call {@link #leave} after its response.

@@ -1,6 +1,6 @@
 /**
- * The {@link dev.trivet.mount.posix.FileSystem} interface that exclusive and shared mounts
- * implement, and the POSIX rules that the kernel leaves to a FUSE file system.
+ * The {@link dev.trivet.mount.posix.FileSystem} interface of a mounted volume, and the POSIX rules
+ * that the kernel leaves to a FUSE file system.
  */
 @NullMarked
 package dev.trivet.mount.posix;

@@ -2,6 +2,7 @@ package dev.trivet.mount.writeback;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.journal.DirtyRanges;
 import dev.trivet.mount.journal.FileRange;
 import dev.trivet.mount.journal.Payload;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * changes in order and each as a whole, so the cluster always has a prefix of a file's writes.
  * After a failure all data is kept, and only a flush sends again.
  *
+ * <p>A layer that may not join is <em>proposed</em> instead. The cluster may reject it, so it keeps
+ * waiting until it is decided, and so do all later ones.
+ *
  * <p>Thread-safe; the state is guarded by the lock of the mount's {@link BufferedFiles}.
  */
 public abstract class BufferedFile {
@@ -36,6 +40,9 @@ public abstract class BufferedFile {
   private long reportedWrittenBytes;
   private int sending;
   private boolean isFailed;
+
+  /** The layer that the cluster is deciding. */
+  private @Nullable Layer proposed;
 
   /** Whether the last periodic check found data that is still not in the journal. */
   private boolean wasDirty;
@@ -60,6 +67,40 @@ public abstract class BufferedFile {
 
   /** Called under the lock; must not block. The layer stays in the buffer until it is committed. */
   protected abstract void join(Layer layer);
+
+  /** Whether the oldest waiting layer may {@link #join} now. Called under the lock. */
+  protected boolean mayJoin() {
+    return true;
+  }
+
+  /**
+   * Called under the lock for a layer that may not join; must not block.
+   *
+   * @return true if {@link #committed} or {@link #rejected} follows on another thread; false if the
+   *     layer is to wait for the next flush
+   */
+  protected boolean propose(Layer layer) {
+    return false;
+  }
+
+  /**
+   * Ends a proposal, under the lock.
+   *
+   * @param adopt runs when the layer has left the buffer, before the next one is written back
+   */
+  protected final void committed(Layer layer, Runnable adopt) {
+    proposed = null;
+    buffer.removeDecided(layer);
+    adopt.run();
+    advance();
+    report();
+    layer.joined.complete(null);
+  }
+
+  /** Ends a proposal and keeps its data. */
+  protected final void rejected(Layer layer, RuntimeException failure) {
+    ended(layer, failure, () -> proposed = null);
+  }
 
   /** Called under the lock whenever the buffer has changed, with the differences. */
   protected abstract void resized(long heldBytes, long writtenBytes);
@@ -99,6 +140,16 @@ public abstract class BufferedFile {
   public CompletableFuture<Void> flush() {
     synchronized (lock) {
       wasDirty = false;
+      if (proposed != null && !proposed.joined.isDone() && buffer.isDirty()) {
+        // All writes that arrive until the decision then share one layer (group commit).
+        return proposed.joined.thenCompose(unused -> flushNow());
+      }
+      return flushNow();
+    }
+  }
+
+  private CompletableFuture<Void> flushNow() {
+    synchronized (lock) {
       buffer.seal();
       return flushSealed();
     }
@@ -132,7 +183,13 @@ public abstract class BufferedFile {
   }
 
   private void advance() {
-    while (!buffer.waiting.isEmpty() && isReady(buffer.waiting.getFirst())) {
+    while (proposed == null && !buffer.waiting.isEmpty() && isReady(buffer.waiting.getFirst())) {
+      if (!mayJoin()) {
+        if (!isFailed && propose(buffer.waiting.getFirst())) {
+          proposed = buffer.waiting.getFirst();
+        }
+        break;
+      }
       Layer layer = buffer.waiting.removeFirst();
       buffer.journaled.add(layer);
       join(layer);
@@ -142,13 +199,13 @@ public abstract class BufferedFile {
       if (!isReady(layer) && !layer.isSending && !isFailed && sending < maxSending) {
         layer.isSending = true;
         sending++;
-        Thread.ofVirtual().name("upload-" + number).start(() -> runSend(layer));
+        Threads.start("upload-" + number, () -> runSend(layer));
       }
     }
   }
 
   private boolean isReady(Layer layer) {
-    return layer.isSent || !needsSending(requireNonNull(layer.payload));
+    return layer.isSent || layer.payload == null || !needsSending(layer.payload);
   }
 
   private void runSend(Layer layer) {
@@ -164,11 +221,20 @@ public abstract class BufferedFile {
   }
 
   private void sent(Layer layer, @Nullable RuntimeException failure) {
+    ended(
+        layer,
+        failure,
+        () -> {
+          sending--;
+          layer.isSending = false;
+          layer.isSent = failure == null;
+        });
+  }
+
+  private void ended(Layer layer, @Nullable RuntimeException failure, Runnable record) {
     List<CompletableFuture<Void>> failed = new ArrayList<>();
     synchronized (lock) {
-      sending--;
-      layer.isSending = false;
-      layer.isSent = failure == null;
+      record.run();
       if (failure != null && buffer.waiting.contains(layer)) {
         isFailed = true;
         for (Layer each : buffer.waiting) {

@@ -1,6 +1,7 @@
 package dev.trivet.mount.writeback;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.cache.InodeSet;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
@@ -170,7 +171,7 @@ public abstract class BufferedFiles<F extends BufferedFile> {
           }
         };
     List<CompletableFuture<Void>> others =
-        Stream.generate(() -> CompletableFuture.runAsync(worker, Thread::startVirtualThread))
+        Stream.generate(() -> CompletableFuture.runAsync(worker, Threads::execute))
             .limit(Math.clamp(chosen.size(), 1, threads) - 1)
             .toList();
     worker.run();

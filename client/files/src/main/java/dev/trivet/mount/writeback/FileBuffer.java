@@ -29,7 +29,7 @@ public final class FileBuffer {
     private final long start;
     private final long end;
 
-    /** Null for a truncation. */
+    /** Null for a truncation, and for a change of attributes alone. */
     public final @Nullable Payload payload;
 
     /** Completes when the layer is in the journal or discarded; replaced after a failure. */
@@ -97,6 +97,9 @@ public final class FileBuffer {
   final Deque<Layer> waiting = new ArrayDeque<>(2);
   private DirtyRanges dirty = new DirtyRanges();
 
+  /** Whether the next layer is needed even without data. */
+  private boolean hasDirtyAttributes;
+
   /** Totals of the layers, without the dirty ranges. */
   private long sealedHeldBytes;
 
@@ -113,9 +116,26 @@ public final class FileBuffer {
     return dirty;
   }
 
+  /** A change of attributes is to be written back with the next layer. */
+  public void markAttributes() {
+    hasDirtyAttributes = true;
+  }
+
+  boolean isDirty() {
+    return hasDirtyAttributes || !dirty.isEmpty();
+  }
+
+  /** The cluster has committed a waiting layer, which may have been discarded meanwhile. */
+  void removeDecided(Layer layer) {
+    if (waiting.remove(layer)) {
+      count(layer.data, -1);
+    }
+  }
+
   /** Turns the dirty ranges, if any, into a waiting layer. */
   void seal() {
-    if (!dirty.isEmpty()) {
+    if (isDirty()) {
+      hasDirtyAttributes = false;
       waiting.add(new Layer(dirty, Long.MAX_VALUE));
       count(dirty, 1);
       dirty = new DirtyRanges();
@@ -143,6 +163,7 @@ public final class FileBuffer {
     List<Layer> dropped = List.copyOf(waiting);
     dropped.forEach(layer -> count(layer.data, -1));
     waiting.clear();
+    hasDirtyAttributes = false;
     dirty = new DirtyRanges();
     return dropped;
   }
@@ -190,7 +211,7 @@ public final class FileBuffer {
   }
 
   boolean hasUnjournaled() {
-    return !dirty.isEmpty() || !waiting.isEmpty();
+    return isDirty() || !waiting.isEmpty();
   }
 
   boolean isEmpty() {

@@ -1,5 +1,5 @@
 /**
- * The write-back of file data, for exclusive and shared mounts alike.
+ * The write-back of file data.
  *
  * <p>Start at {@code BufferedFile}, which takes a file's writes through its {@code FileBuffer} to
  * the cluster in order. {@code BufferedFiles} tracks a mount's files, their memory and lost writes.

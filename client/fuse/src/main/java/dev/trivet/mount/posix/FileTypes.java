@@ -1,5 +1,6 @@
 package dev.trivet.mount.posix;
 
+import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.mount.kernel.Stat;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;
@@ -29,8 +30,7 @@ public final class FileTypes {
 
   /** Whether every byte of a file is stored or reserved, and nothing beyond its end. */
   public static boolean isDense(Attributes attributes) {
-    return attributes.getStoredBytes() == attributes.getSizeBytes()
-        && attributes.getReservedEnd() <= attributes.getSizeBytes();
+    return OpenFile.isDense(attributes);
   }
 
   /** As {@link InodeRules#newInode}. */

@@ -1,5 +1,6 @@
 package dev.trivet.mount.shared;
 
+import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.mount.cache.InodeSet;
 import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.mount.writeback.BufferedFiles;
@@ -8,7 +9,7 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
 /**
- * What one file system of a mount passes to the next. Everything written is committed.
+ * What one process that serves a mount passes to the next. Everything written is committed.
  *
  * @param lostWrites the inodes of which accepted bytes were dropped
  */
@@ -47,5 +48,12 @@ public record Handover(List<OpenInode> files, InodeSet lostWrites) {
       file.handles = each.handles();
       file.isLinkable = each.isLinkable();
     }
+  }
+
+  /** Opens the files in a file system, while no request runs. Blocks. */
+  public void restore(VolumeFiles target) {
+    target.openFiles().lostWrites().addAll(lostWrites);
+    files.forEach(
+        each -> target.openFiles().adopt(each.inode(), each.handles(), each.isLinkable()));
   }
 }

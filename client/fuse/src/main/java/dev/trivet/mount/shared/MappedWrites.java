@@ -3,7 +3,11 @@ package dev.trivet.mount.shared;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.OpenFiles;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,37 +35,44 @@ final class MappedWrites {
    */
   private record ForeignWrite(long position, long nextHandle) {}
 
-  private final FileTable files;
+  private final OpenFiles files;
   private final KernelPages pages;
 
-  /** The last one by inode. Each entry has the size 1. */
-  @GuardedBy("this") private final LruMap<Long, ForeignWrite> foreign = new LruMap<>(MAX_FILES);
+  /** The last one by inode, oldest first. */
+  @GuardedBy("this")
+  private final SequencedMap<Long, ForeignWrite> foreign = new LinkedHashMap<>();
 
   /** The kernel has no page that predates the changes up to this position. */
-  @GuardedBy("this") private long refreshedPosition;
+  @GuardedBy("this")
+  private long refreshedPosition;
 
   /** The inode of the last conflict; 0 once it is reported. */
-  @GuardedBy("this") private long unreported;
+  @GuardedBy("this")
+  private long unreported;
 
-  @GuardedBy("this") private long nextReportNanos = System.nanoTime();
+  @GuardedBy("this")
+  private long nextReportNanos = System.nanoTime();
 
-  MappedWrites(FileTable files, KernelPages pages) {
+  MappedWrites(OpenFiles files, KernelPages pages) {
     this.files = files;
     this.pages = pages;
   }
 
   /** Must be called before the file's pages are dropped, which writes back the dirty ones. */
   void writtenElsewhere(long inode, long position) {
-    SharedFile file = files.find(inode);
+    OpenFile file = files.find(inode);
     if (file == null) {
       return;
     }
     ForeignWrite write = new ForeignWrite(position, pages.nextHandle());
     synchronized (this) {
-      foreign.put(inode, write, 1);
+      foreign.putLast(inode, write);
+      if (foreign.size() > MAX_FILES) {
+        foreign.pollFirstEntry();
+      }
     }
     // This and writtenBack each record first and check second, so one of them sees the other.
-    if (file.hasMappedWrites && !file.isClean()) {
+    if (file.hasMappedWrites && !file.isJournaled()) {
       synchronized (this) {
         unreported = inode;
       }
@@ -70,7 +81,7 @@ final class MappedWrites {
 
   /** Called after pages were accepted, with the number of the handle that was mapped last. */
   void writtenBack(long inode, long handle) {
-    SharedFile file = files.find(inode);
+    OpenFile file = files.find(inode);
     if (file != null) {
       file.hasMappedWrites = true;
     }

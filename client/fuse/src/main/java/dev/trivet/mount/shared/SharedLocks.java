@@ -1,476 +1,74 @@
 package dev.trivet.mount.shared;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
-import dev.trivet.errors.Errno;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.files.internal.locks.FileLocks;
+import dev.trivet.files.internal.locks.ProcessLock;
 import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
-import dev.trivet.proto.sharing.LockUpdate;
-import dev.trivet.proto.sharing.MountUpdate;
-import dev.trivet.proto.sharing.MountUpdateResult;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The file locks of a mount's processes. Conflicts among them are decided here. Unless the mount is
- * alone, the cluster also stores the ranges that they hold and decides conflicts with other mounts.
- *
- * <p>Locks carry data: buffered writes are committed before a lock is given up, and all earlier
- * changes are applied before one is granted. Thread-safe.
+ * The file locks of a {@link SharedMount}, for programs that were built against release 0.3.0. Each
+ * method is that of {@link FileLocks}, which the mount itself uses. Thread-safe.
  */
 public final class SharedLocks {
-  private static final Logger LOG = LoggerFactory.getLogger(SharedLocks.class);
+  private final FileLocks locks;
 
-  /** The cluster's limits. */
-  private static final int MAX_RANGES = 256;
-
-  private static final int MAX_FILES = 4096;
-  private static final int STRIPES = 64;
-  private static final long CANCELLATION_CHECK_MILLIS = 50;
-
-  /** After releasing a lock that another mount waits for, this one lets it go first. */
-  private static final Duration YIELD = Duration.ofMillis(10);
-
-  /**
-   * Outlasts the session of a holder that is cut off while it closes. The limit is not a time,
-   * because an outage of the cluster also delays the holder's release.
-   */
-  private static final int MAX_CLOSING_CHECKS = 1500;
-
-  private static final Duration CLOSING_CHECK = Duration.ofMillis(20);
-
-  /** The mount's mode, which does not change while an action runs. */
-  interface Mode {
-    <T extends @Nullable Object> T hold(Supplier<T> action);
-
-    boolean isAlone();
+  SharedLocks(FileLocks locks) {
+    this.locks = locks;
   }
 
-  /** Serializes the changes of some files' locks. */
-  private static final class Stripe {
-    final ReentrantLock lock = new ReentrantLock();
-    final AtomicLong changes = new AtomicLong();
-    volatile long yieldsUntilNanos = System.nanoTime();
-  }
-
-  private final Mode mode;
-  private final ChangeFollower follower;
-  private final Acknowledger updates;
-  private final FileData data;
-  private final SharedMemoryGuard memory;
-  private final List<Stripe> stripes = Stream.generate(Stripe::new).limit(STRIPES).toList();
-
-  /** By inode; the lists are never changed. */
-  private final Map<Long, List<HeldLock>> held = new ConcurrentHashMap<>();
-
-  private final SqliteGuard sqlite = new SqliteGuard(held.values());
-
-  /** A file's mark changes under its stripe's lock. */
-  private final ClosingMarks marks = new ClosingMarks();
-
-  /** The handles for which {@link #released} is running. */
-  private final Set<Long> releasing = ConcurrentHashMap.newKeySet();
-
-  private volatile BooleanSupplier isBacklogged = () -> false;
-
-  private final Semaphore fileSlots = new Semaphore(MAX_FILES);
-
-  SharedLocks(
-      Mode mode,
-      ChangeFollower follower,
-      Acknowledger updates,
-      FileData data,
-      SharedMemoryGuard memory) {
-    this.mode = mode;
-    this.follower = follower;
-    this.updates = updates;
-    this.data = data;
-    this.memory = memory;
-  }
-
-  /** Sets the test of whether requests, and so a last close, may be waiting in the kernel. */
-  public void setBacklogTest(BooleanSupplier isBacklogged) {
-    this.isBacklogged = isBacklogged;
-  }
-
-  /** A lock that conflicts with the given one; null if there is none. */
   public @Nullable HeldLock test(long inode, HeldLock wanted) {
-    return mode.<@Nullable HeldLock>hold(
-        () -> {
-          HeldLock local = localConflict(inode, wanted);
-          if (local != null || mode.isAlone()) {
-            return local;
-          }
-          MountUpdateResult result = send(update(inode, List.of(wanted)).setIsTest(true));
-          if (!result.hasConflict()) {
-            return null;
-          }
-          sqlite.conflicted(inode, wanted);
-          return new HeldLock(0, 0, 0, result.getConflict());
-        });
+    ProcessLock conflict = locks.test(inode, wanted.toProcessLock());
+    return conflict == null ? null : HeldLock.of(conflict.save(inode));
   }
 
-  /**
-   * Takes a lock unless another one conflicts.
-   *
-   * @throws ErrnoException ENOLCK beyond the limits
-   */
+  public void setBacklogTest(BooleanSupplier isBacklogged) {
+    locks.setBacklogTest(isBacklogged);
+  }
+
   public boolean tryLock(long inode, HeldLock wanted) {
-    return tryLock(inode, wanted, () -> false);
+    return locks.tryLock(inode, wanted.toProcessLock());
   }
 
-  /**
-   * As the other, for a caller that may be released meanwhile.
-   *
-   * @param isAbandoned if true once the lock is taken, the lock is given back
-   */
   public boolean tryLock(long inode, HeldLock wanted, BooleanSupplier isAbandoned) {
-    return attempt(inode, wanted, false, isAbandoned);
+    return locks.tryLock(inode, wanted.toProcessLock(), isAbandoned);
   }
 
-  /**
-   * As {@link #tryLock}, but first waits for the fate of an flock whose holder has just closed a
-   * descriptor. The kernel reports the last close only after it has returned.
-   */
   public boolean tryLockAfterCloses(long inode, HeldLock wanted, BooleanSupplier isAbandoned)
       throws InterruptedException {
-    int checks = 0;
-    long mark = ClosingMarks.NONE;
-    while (!tryLock(inode, wanted, isAbandoned)) {
-      if (!wanted.range().getIsFlock()
-          || isAbandoned.getAsBoolean()
-          || ++checks > MAX_CLOSING_CHECKS) {
-        return false;
-      }
-      HeldLock holder = test(inode, wanted);
-      if (holder != null) {
-        if (!holder.isClosing() || ClosingMarks.isRenewal(mark, holder.closingMark())) {
-          return false;
-        }
-        mark = holder.closingMark();
-        Thread.sleep(CLOSING_CHECK);
-      }
-    }
-    return true;
+    return locks.tryLockAfterCloses(inode, wanted.toProcessLock(), isAbandoned);
   }
 
-  /** Waits for a lock. Returns false if the wait was cancelled. Deadlocks are not detected. */
   public boolean lock(long inode, HeldLock wanted, BooleanSupplier isCancelled)
       throws InterruptedException {
-    return lock(inode, wanted, isCancelled, () -> false);
+    return locks.lock(inode, wanted.toProcessLock(), isCancelled);
   }
 
-  /** As the other, for a caller that may be released meanwhile. */
   public boolean lock(
       long inode, HeldLock wanted, BooleanSupplier isCancelled, BooleanSupplier isAbandoned)
       throws InterruptedException {
-    Stripe stripe = stripe(inode);
-    while (true) {
-      TimeUnit.NANOSECONDS.sleep(stripe.yieldsUntilNanos - System.nanoTime());
-      long seen = events(stripe);
-      if (attempt(inode, wanted, true, isAbandoned)) {
-        return true;
-      }
-      synchronized (this) {
-        while (events(stripe) == seen && !isCancelled.getAsBoolean()) {
-          wait(CANCELLATION_CHECK_MILLIS);
-        }
-      }
-      if (isCancelled.getAsBoolean()) {
-        return false;
-      }
-    }
+    return locks.lock(inode, wanted.toProcessLock(), isCancelled, isAbandoned);
   }
 
-  /** Rises whenever a lock of the stripe may have become free. */
-  private long events(Stripe stripe) {
-    return stripe.changes.get() + follower.status().getUnlocks();
-  }
-
-  /** Makes the waiters check for events. */
-  synchronized void wake() {
-    notifyAll();
-  }
-
-  private boolean attempt(long inode, HeldLock wanted, boolean waits, BooleanSupplier isAbandoned) {
-    if (wanted.range().getIsFlock() && wanted.range().getIsExclusive()) {
-      // As in Linux, an upgrade first gives up the shared lock, so that two cannot deadlock.
-      remove(
-          inode,
-          lock ->
-              lock.owner() == wanted.owner()
-                  && lock.range().getIsFlock()
-                  && !lock.range().getIsExclusive());
-    }
-    return change(
-        inode,
-        () -> {
-          List<HeldLock> before = locks(inode);
-          if (localConflict(inode, wanted) != null
-              || !replace(inode, HeldLock.with(before, wanted), wanted, waits)) {
-            return false;
-          }
-          // The caller's close may have come already, and found nothing to unlock.
-          if (isAbandoned.getAsBoolean()) {
-            var _ = replace(inode, before);
-            return false;
-          }
-          return true;
-        });
-  }
-
-  /** Whether {@link #beforeDowngrade} must precede this lock. SQLite has a guard of its own. */
-  public boolean isDowngrade(long inode, HeldLock wanted) {
-    return SharedMemoryGuard.isDowngrade(locks(inode), wanted)
-        && !memory.contains(inode)
-        && !sqlite.hasConnection(List.of(wanted));
-  }
-
-  /** As {@link SharedMemoryGuard#beforeDowngrade}. */
-  public void beforeDowngrade(long inode, Runnable fetchPages) {
-    memory.beforeDowngrade(inode, fetchPages);
-  }
-
-  /** Guards a file that turns out to be shared memory. */
-  void pagesWrittenBack(long inode) {
-    if (memory.isNeeded(inode, locks(inode)) && !sqlite.hasConnection(locks(inode))) {
-      var _ = change(inode, () -> memory.isNeeded(inode, locks(inode)) && guard(inode));
-    }
-  }
-
-  /** Fails if another mount shares a lock already. {@link MappedWrites} reports what follows. */
-  private boolean guard(long inode) {
-    memory.add(inode);
-    if (!mode.isAlone() && send(update(inode, locks(inode))).hasConflict()) {
-      memory.remove(inode);
-    }
-    return memory.contains(inode);
-  }
-
-  /** Gives up an owner's locks in a range. */
   public void unlock(long inode, long owner, LockRange range) {
-    if (locks(inode).stream().anyMatch(lock -> lock.owner() == owner)) {
-      var _ = change(inode, () -> replace(inode, HeldLock.without(locks(inode), owner, range)));
-    }
+    locks.unlock(inode, owner, range);
   }
 
-  /** A process has closed a descriptor of a file, which ends its fcntl locks on it. */
   public void closed(long inode, long owner) {
-    remove(inode, lock -> lock.owner() == owner && !lock.range().getIsFlock());
+    locks.closed(inode, owner);
   }
 
-  /** A descriptor of a handle is being closed. If it is the last, {@link #released} follows. */
   public void closing(long inode, long handle) {
-    if (locks(inode).stream()
-        .anyMatch(lock -> lock.handle() == handle && lock.range().getIsFlock())) {
-      var _ = change(inode, () -> mark(inode, handle));
-    }
+    locks.closing(inode, handle);
   }
 
-  private boolean mark(long inode, long handle) {
-    long mark = marks.closed(inode);
-    try {
-      return rewrite(
-          inode,
-          lock -> lock.handle() == handle || lock.isClosing() ? lock.withClosingMark(mark) : lock);
-    } finally {
-      // The lifetime starts after the commit, which may have waited for the cluster.
-      var _ = marks.closed(inode);
-    }
-  }
-
-  /** Unmarks the flocks whose closed descriptor was not the last one. Called at each tick. */
-  void expireCloses() {
-    // Requests also wait during a switch of the mode.
-    List<Long> expired = mode.hold(() -> isBacklogged.getAsBoolean() ? List.of() : marks.tick());
-    for (long inode : expired) {
-      var _ = change(inode, () -> marks.isExpired(inode) && unmark(inode));
-    }
-  }
-
-  private boolean unmark(long inode) {
-    marks.remove(inode);
-    return rewrite(
-        inode,
-        lock -> releasing.contains(lock.handle()) ? lock : lock.withClosingMark(ClosingMarks.NONE));
-  }
-
-  private boolean rewrite(long inode, UnaryOperator<HeldLock> rule) {
-    return replace(inode, locks(inode).stream().map(rule).toList());
-  }
-
-  /** The last descriptor of a handle was closed. */
   public void released(long inode, long handle) {
-    releasing.add(handle);
-    try {
-      remove(inode, lock -> lock.handle() == handle);
-    } finally {
-      releasing.remove(handle);
-    }
+    locks.released(inode, handle);
   }
 
-  private void remove(long inode, Predicate<HeldLock> condition) {
-    if (locks(inode).stream().anyMatch(condition)) {
-      var _ =
-          change(
-              inode,
-              () -> replace(inode, locks(inode).stream().filter(condition.negate()).toList()));
-    }
-  }
-
-  boolean isEmpty() {
-    return held.isEmpty();
-  }
-
-  /** All locks that are held, for the process that resumes the mount. */
   public List<SavedLock> save() {
-    return held.entrySet().stream()
-        .flatMap(file -> file.getValue().stream().map(lock -> lock.save(file.getKey())))
-        .map(lock -> lock.toBuilder().setGuardsMemory(memory.contains(lock.getInode())).build())
-        .toList();
-  }
-
-  /** Called before any lock is taken. */
-  void restore(List<SavedLock> saved) {
-    held.putAll(
-        saved.stream()
-            .collect(
-                Collectors.groupingBy(
-                    SavedLock::getInode, Collectors.mapping(HeldLock::of, Collectors.toList()))));
-    fileSlots.acquireUninterruptibly(held.size());
-    held.keySet().forEach(marks::closed);
-    saved.stream().filter(SavedLock::getGuardsMemory).forEach(lock -> memory.add(lock.getInode()));
-  }
-
-  /** Stores all locks on the cluster, before a mount that was alone shares the volume. */
-  void publishAll() {
-    held.forEach((inode, locks) -> send(update(inode, locks)));
-  }
-
-  private boolean change(long inode, BooleanSupplier change) {
-    return mode.hold(
-        () -> {
-          ReentrantLock lock = stripe(inode).lock;
-          lock.lock();
-          try {
-            return change.getAsBoolean();
-          } finally {
-            lock.unlock();
-          }
-        });
-  }
-
-  private boolean replace(long inode, List<HeldLock> after) {
-    return replace(inode, after, null, false);
-  }
-
-  /**
-   * Returns false if another mount holds a conflicting lock.
-   *
-   * @param wanted the lock that is being taken, if any
-   */
-  private boolean replace(
-      long inode, List<HeldLock> after, @Nullable HeldLock wanted, boolean waits) {
-    List<HeldLock> before = locks(inode);
-    LockUpdate.Builder update = update(inode, after).setWaits(waits);
-    boolean isNewFile = before.isEmpty() && !after.isEmpty();
-    if (update.getRangesCount() > MAX_RANGES || (isNewFile && !fileSlots.tryAcquire())) {
-      throw new ErrnoException(Errno.ENOLCK);
-    }
-    boolean givesUp = !after.containsAll(before);
-    LockRange conflict =
-        mode.isAlone() ? null : replaceOnCluster(update, update(inode, before), givesUp);
-    if (conflict != null) {
-      fileSlots.release(isNewFile ? 1 : 0);
-      if (wanted != null) {
-        memory.conflicted(inode, wanted, new HeldLock(0, 0, 0, conflict), waits);
-      }
-      return false;
-    }
-    if (!after.isEmpty()) {
-      held.put(inode, after);
-    } else if (held.remove(inode) != null) {
-      fileSlots.release();
-      memory.remove(inode);
-      marks.remove(inode);
-    }
-    if (givesUp) {
-      stripe(inode).changes.incrementAndGet();
-      wake();
-    }
-    return true;
-  }
-
-  /** Returns another mount's conflicting lock, or null after a success. */
-  private @Nullable LockRange replaceOnCluster(
-      LockUpdate.Builder after, LockUpdate.Builder before, boolean givesUp) {
-    if (Set.copyOf(after.getRangesList()).equals(Set.copyOf(before.getRangesList()))) {
-      return null;
-    }
-    if (givesUp) {
-      flushQuietly();
-    }
-    MountUpdateResult result = send(after);
-    if (result.hasConflict()) {
-      return result.getConflict();
-    }
-    if (result.getWasAwaited()) {
-      stripe(after.getInode()).yieldsUntilNanos = System.nanoTime() + YIELD.toNanos();
-    }
-    follower.advanceTo(result.getPosition());
-    return null;
-  }
-
-  /** A lock must end even if the data cannot be stored; fsync or close reports that. */
-  private void flushQuietly() {
-    try {
-      data.flushAll();
-    } catch (TrivetException e) {
-      LOG.warn(
-          getMarker("SharedLocks.write-back-failed"), "failed to write back before an unlock", e);
-    }
-  }
-
-  private @Nullable HeldLock localConflict(long inode, HeldLock wanted) {
-    return locks(inode).stream().filter(wanted::conflictsWith).findFirst().orElse(null);
-  }
-
-  private List<HeldLock> locks(long inode) {
-    return held.getOrDefault(inode, List.of());
-  }
-
-  private Stripe stripe(long inode) {
-    return stripes.get(Math.floorMod(inode, STRIPES));
-  }
-
-  private LockUpdate.Builder update(long inode, List<HeldLock> locks) {
-    Stream<LockRange> ranges = locks.stream().map(lock -> memory.published(inode, lock.range()));
-    if (sqlite.hasConnection(locks)) {
-      // First, so that F_GETLK on another mount reports it.
-      ranges = Stream.concat(Stream.of(SqliteGuard.EXCLUSIVE), ranges);
-    }
-    return LockUpdate.newBuilder().setInode(inode).addAllRanges(ranges.distinct().toList());
-  }
-
-  private MountUpdateResult send(LockUpdate.Builder update) {
-    return updates.request(MountUpdate.newBuilder().setLocks(update));
+    return locks.save();
   }
 }

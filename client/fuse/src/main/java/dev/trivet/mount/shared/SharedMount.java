@@ -1,42 +1,28 @@
 package dev.trivet.mount.shared;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
-import dev.trivet.errors.ErrorCode;
+import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.journal.Futures;
+import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.internal.sharing.FrontEnd;
 import dev.trivet.mount.kernel.KernelCache;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.proto.resume.SavedLock;
-import dev.trivet.proto.sharing.MountUpdate;
+import dev.trivet.proto.sharing.VolumeChange;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A mount of a shared volume, which switches between two file systems: an exclusive one while no
- * other mount exists, and a shared one otherwise. It switches between requests, with everything
- * committed. A new mount waits until the one that was alone has switched. Thread-safe.
+ * A mount of a shared volume: its file system, and the kernel's pages, which follow the changes of
+ * the other mounts. Thread-safe.
  */
 public final class SharedMount implements FileSystemSource {
-  private static final Logger LOG = LoggerFactory.getLogger(SharedMount.class);
-
-  /** A running request may depend on one that waits behind the switch, so a switch must give up. */
-  private static final Duration SWITCH_WAIT = Duration.ofMillis(500);
-
-  private static final Duration SWITCH_RETRY = Duration.ofMillis(500);
-  private static final Duration ACKNOWLEDGE_INTERVAL = Duration.ofMillis(5);
 
   /**
    * The limits and the clock of a mount.
@@ -55,47 +41,15 @@ public final class SharedMount implements FileSystemSource {
   public record Resumption(
       long base, Function<FileSystem, Handover> openFiles, List<SavedLock> locks) {}
 
-  private interface Task {
-    void run() throws InterruptedException;
-  }
-
-  private final SharedSession session;
-  private final SharedCache cache;
-  private final EntryLeases leases;
-  private final FileTable files;
+  private final VolumeFiles files;
   private final KernelPages pages;
   private final MappedWrites mapped;
-  private final ChangeFollower follower;
-  private final Acknowledger acknowledger;
-  private final Committer committer;
-  private final SharedFileSystem shared;
-  private final SharedLocks locks;
+  private final FrontEnd kernel = new Kernel();
 
-  /** Requests hold the read lock, and a switch the write lock. */
-  private final ReentrantReadWriteLock mode = new ReentrantReadWriteLock();
-
-  /** Null unless this mount is alone. */
-  private volatile @Nullable ExclusiveFileSystem exclusive;
-
-  /** Confined to the thread that switches. */
-  private long nextSwitchNanos = System.nanoTime();
-
-  private SharedMount(SharedSession session, Settings settings) {
-    this.session = session;
-    files = new FileTable(session, this::committer);
-    pages = new KernelPages(inode -> isAlone() || files.find(inode) != null);
-    cache = new SharedCache(settings.cacheBytes());
-    leases = new EntryLeases(cache);
-    mapped = new MappedWrites(files, pages);
-    follower = new ChangeFollower(session, cache, leases, pages, files, mapped);
-    acknowledger = new Acknowledger(session, follower, leases, files);
-    committer = new Committer(session, follower, files, settings.clock());
-    MetadataReader metadata = new MetadataReader(session, cache, follower);
-    shared =
-        new SharedFileSystem(
-            new SharedFileSystem.Parts(session, follower, leases, files, metadata, committer));
-    SharedMemoryGuard memory = new SharedMemoryGuard(session::featureLevel);
-    locks = new SharedLocks(new LockMode(), follower, acknowledger, shared.data(), memory);
+  private SharedMount(MountState state) {
+    files = new VolumeFiles(state);
+    pages = new KernelPages(this::isOpen);
+    mapped = new MappedWrites(files.openFiles(), pages);
   }
 
   /**
@@ -104,39 +58,53 @@ public final class SharedMount implements FileSystemSource {
    * @throws TrivetException VOLUME_IN_USE if another mount stays alone beyond the limit
    */
   public static SharedMount open(SharedSession session, Settings settings) {
-    SharedMount mount = new SharedMount(session, settings);
-    try {
-      mount.join(settings.joinLimit());
-      return mount;
-    } catch (RuntimeException e) {
-      mount.close();
-      throw e;
-    }
+    return join(stateOf(session, settings), settings.joinLimit());
+  }
+
+  /** As {@link #open}, on a session of the file system's own. Not part of the client's API. */
+  public static SharedMount join(MountState state) {
+    // A mount that is alone and has died holds up the next one until its session has expired.
+    return join(state, SessionRetries.PATIENCE);
+  }
+
+  private static SharedMount join(MountState state, Duration limit) {
+    return start(state, mount -> mount.files.sharing().join(mount.kernel, limit));
   }
 
   /** Continues the mount of another process, with the same session. Blocks. */
   public static SharedMount resume(SharedSession session, Settings settings, Resumption previous) {
-    SharedMount mount = new SharedMount(session, settings);
+    return resume(stateOf(session, settings), previous);
+  }
+
+  /** As the other, on a session of the file system's own. Not part of the client's API. */
+  public static SharedMount resume(MountState state, Resumption previous) {
+    return start(
+        state,
+        mount -> {
+          VolumeFiles files = mount.files;
+          Runnable reopen = () -> previous.openFiles().apply(files).restore(files);
+          mount.pages.continueAfter(previous.base());
+          files.sharing().resume(mount.kernel, previous.base(), previous.locks(), reopen);
+        });
+  }
+
+  private static MountState stateOf(SharedSession session, Settings settings) {
+    WriteMemory memory = WriteMemory.within(session::addBufferedBytes, session::hasBufferRoom);
+    Duration linger = MountState.Settings.of(memory).linger();
+    return MountState.openShared(
+        new SuppliedSession(session, session.volume().getVolume().getName()),
+        new MountState.Settings(memory, settings.cacheBytes(), linger, settings.clock()));
+  }
+
+  private static SharedMount start(MountState state, Consumer<SharedMount> join) {
+    SharedMount mount = new SharedMount(state);
     try {
-      mount.resume(previous);
+      join.accept(mount);
       return mount;
     } catch (RuntimeException e) {
       mount.close();
       throw e;
     }
-  }
-
-  /** Starts in shared mode, which is right whichever mode the previous process was in. */
-  private void resume(Resumption previous) {
-    acknowledger.continueAfter(previous.base());
-    pages.continueAfter(previous.base());
-    locks.restore(previous.locks());
-    locks.publishAll();
-    var _ = acknowledger.request(MountUpdate.newBuilder().setAlone(false));
-    follower.catchUp();
-    shared.takeOver(previous.openFiles().apply(shared));
-    leases.revokeAll(1);
-    startThreads();
   }
 
   /**
@@ -146,120 +114,56 @@ public final class SharedMount implements FileSystemSource {
    */
   public void connect(KernelCache kernel) {
     pages.connect((KernelChannel) kernel);
-    files.all().forEach(file -> pages.changed(file.number(), () -> true));
+    files.openFiles().all().forEach(file -> pages.changed(file.number(), () -> true));
   }
 
-  private void join(Duration limit) {
-    long began = System.nanoTime();
-    follower.catchUp();
-    while (follower.status().getIsOtherAlone()) {
-      if (System.nanoTime() - began > limit.toNanos()) {
-        throw ErrorCode.VOLUME_IN_USE.exception(
-            "another mount has not committed its writes within "
-                + limit.toSeconds()
-                + " s, so it cannot share the volume yet");
-      }
-      follower.poll();
-    }
-    if (isOnlyWriter()) {
-      becomeAlone();
-    }
-    startThreads();
+  private boolean isOpen(long inode) {
+    return files.openFiles().find(inode) != null;
   }
 
-  private Committer committer() {
-    return committer;
-  }
-
-  private void startThreads() {
-    start("volume-changes", () -> follower.follow(locks::wake));
-    start("volume-acknowledger", this::acknowledgeAndSwitch);
-    start("volume-shared-write-back", this::writeBack);
-    start("volume-locks", this::expireCloses);
-  }
-
-  private void start(String name, Task task) {
-    Thread.ofVirtual().name(name).start(() -> runOrFence(task));
-  }
-
-  /** Without any of its threads, the mount would hold up the others or serve outdated data. */
-  private void runOrFence(Task task) {
-    RuntimeException cause = new IllegalStateException("a thread of the shared mount has ended");
-    try {
-      task.run();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      cause = e;
-    } finally {
-      session.fence(cause);
-    }
+  /** Not part of the client's API. */
+  public VolumeFiles files() {
+    return files;
   }
 
   @Override
   public FileSystem enter() {
-    mode.readLock().lock();
-    ExclusiveFileSystem alone = exclusive;
-    return alone == null ? shared : alone;
+    return files.enter();
   }
 
   @Override
   public void leave() {
-    leases.responded();
-    mode.readLock().unlock();
+    files.leave();
   }
 
-  /** Only the exclusive file system needs to know, and not if it is being replaced. */
   @Override
   public void forget(long inode) {
-    if (mode.readLock().tryLock()) {
-      try {
-        ExclusiveFileSystem alone = exclusive;
-        if (alone != null) {
-          alone.forget(inode);
-        }
-      } finally {
-        mode.readLock().unlock();
-      }
-    }
+    files.forget(inode);
   }
 
   @Override
   public long uncommittedBytes() {
-    ExclusiveFileSystem alone = exclusive;
-    return alone == null ? files.uncommittedBytes() : alone.uncommittedBytes();
+    return files.uncommittedBytes();
   }
 
   @Override
   public boolean isCommitted() {
-    ExclusiveFileSystem alone = exclusive;
-    return locks.isEmpty() && (alone == null ? files.isCommitted() : alone.isCommitted());
+    return files.isCommitted();
   }
 
   @Override
   public void commitAll() {
-    mode.readLock().lock();
-    try {
-      ExclusiveFileSystem alone = exclusive;
-      if (alone == null) {
-        shared.syncAll();
-      } else {
-        alone.commitAll();
-      }
-    } finally {
-      mode.readLock().unlock();
-    }
+    files.commitAll();
   }
 
   @Override
   public List<Long> lostWrites() {
-    ExclusiveFileSystem alone = exclusive;
-    return alone == null ? files.lostWrites().elements() : alone.lostWrites();
+    return files.lostWrites();
   }
 
-  /** Stable between {@link #enter} and {@link #leave}. */
+  /** Whether no other mount shares the volume now. */
   public boolean isAlone() {
-    return exclusive != null;
+    return files.isAlone();
   }
 
   public KernelPages pages() {
@@ -274,26 +178,26 @@ public final class SharedMount implements FileSystemSource {
   public void pagesWrittenBack(long inode, long handle) {
     mapped.writtenBack(inode, handle);
     reportConflict();
-    locks.pagesWrittenBack(inode);
+    files.locks().pagesWrittenBack(inode);
   }
 
   private void reportConflict() {
     long inode = mapped.takeConflict();
     if (inode != 0) {
-      acknowledger.reportConflict(inode);
+      files.sharing().reportMappedConflict(inode);
     }
   }
 
   /** As {@link KernelPages#awaitCurrent(long)}, before a process gets a lock. */
   public void refreshPages(long inode) throws InterruptedException {
-    long position = follower.applied();
+    long position = files.sharing().position();
     pages.awaitCurrent(inode);
     mapped.refreshed(position);
   }
 
   /** As {@link #refreshPages}, but returns false instead of waiting. */
   public boolean tryRefreshPages(long inode) {
-    long position = follower.applied();
+    long position = files.sharing().position();
     boolean isCurrent = pages.isCurrent(inode);
     if (isCurrent) {
       mapped.refreshed(position);
@@ -302,136 +206,27 @@ public final class SharedMount implements FileSystemSource {
   }
 
   public SharedLocks locks() {
-    return locks;
+    return new SharedLocks(files.locks());
   }
 
   @Override
   public void close() {
-    committer.close();
-    cache.close();
     pages.close();
-    mode.writeLock().lock();
-    try {
-      ExclusiveFileSystem alone = exclusive;
-      if (alone != null) {
-        alone.close();
-      }
-      files.all().forEach(file -> file.inOrder(file::discard));
-    } finally {
-      mode.writeLock().unlock();
-    }
+    files.close();
   }
 
-  private void writeBack() throws InterruptedException {
-    while (!session.isOver()) {
-      Thread.sleep(FileData.WRITE_BACK_DELAY);
-      // A switch flushes the same files, and finds none while the mount is alone.
-      shared.data().flushDue();
+  private final class Kernel implements FrontEnd {
+    @Override
+    public void changed(VolumeChange change) {
+      change
+          .getWrittenList()
+          .forEach(inode -> mapped.writtenElsewhere(inode, change.getPosition()));
+      change.getInodesList().forEach(inode -> pages.changed(inode, () -> isOpen(inode)));
+    }
+
+    @Override
+    public void tick() {
       reportConflict();
-      cache.trim();
-      leases.removeExpired();
-    }
-  }
-
-  private void expireCloses() throws InterruptedException {
-    while (!session.isOver()) {
-      Thread.sleep(FileData.WRITE_BACK_DELAY);
-      locks.expireCloses();
-    }
-  }
-
-  private void acknowledgeAndSwitch() throws InterruptedException {
-    while (!session.isOver()) {
-      acknowledger.step();
-      if (isAlone() != isOnlyWriter() && System.nanoTime() - nextSwitchNanos >= 0) {
-        trySwitch();
-        nextSwitchNanos = System.nanoTime() + SWITCH_RETRY.toNanos();
-      }
-    }
-  }
-
-  private boolean isOnlyWriter() {
-    return follower.status().getMountCount() == 1 && !session.isReadOnly();
-  }
-
-  private void trySwitch() throws InterruptedException {
-    if (!mode.writeLock().tryLock(SWITCH_WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
-      return;
-    }
-    try {
-      ExclusiveFileSystem alone = exclusive;
-      if (alone == null) {
-        becomeAlone();
-      } else {
-        share(alone);
-      }
-    } catch (TrivetException e) {
-      if (!session.isOver()) {
-        LOG.warn(
-            getMarker("SharedMount.switch-failed"),
-            "failed to commit all writes before a change of the volume's mounts; retrying",
-            e);
-      }
-    } finally {
-      mode.writeLock().unlock();
-    }
-  }
-
-  /** The cluster stops a mount that does not acknowledge changes, even if they are its own. */
-  private void commitWhileAcknowledging() {
-    CompletableFuture<Void> commit =
-        CompletableFuture.runAsync(shared::syncAll, Thread::startVirtualThread);
-    while (!commit.isDone()) {
-      acknowledger.sendDue();
-      LockSupport.parkNanos(ACKNOWLEDGE_INTERVAL.toNanos());
-    }
-    Futures.join(commit);
-  }
-
-  private void becomeAlone() {
-    commitWhileAcknowledging();
-    long applied = follower.applied();
-    acknowledger.releaseAll(applied);
-    if (leases.acknowledgeable(applied) < applied) {
-      return;
-    }
-    MountUpdate.Builder request = MountUpdate.newBuilder().setAcknowledged(applied).setAlone(true);
-    if (!acknowledger.request(request).getIsAlone()) {
-      return;
-    }
-    cache.clear();
-    try {
-      exclusive = session.openExclusive(files.handOver());
-    } catch (RuntimeException e) {
-      session.fence(e);
-      throw e;
-    }
-  }
-
-  private void share(ExclusiveFileSystem alone) {
-    Handover handover = alone.drain();
-    locks.publishAll();
-    shared.takeOver(handover);
-    leases.revokeAll(follower.applied() + 1);
-    var _ = acknowledger.request(MountUpdate.newBuilder().setAlone(false));
-    exclusive = null;
-    alone.close();
-  }
-
-  private final class LockMode implements SharedLocks.Mode {
-    @Override
-    public <T extends @Nullable Object> T hold(Supplier<T> action) {
-      mode.readLock().lock();
-      try {
-        return action.get();
-      } finally {
-        mode.readLock().unlock();
-      }
-    }
-
-    @Override
-    public boolean isAlone() {
-      return SharedMount.this.isAlone();
     }
   }
 }

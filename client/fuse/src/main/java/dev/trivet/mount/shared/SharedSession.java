@@ -56,6 +56,11 @@ public interface SharedSession {
   /** Whether the process has memory for more buffered writes. */
   boolean hasBufferRoom();
 
-  /** Starts the file system of an exclusive mount, which takes over the open files. */
+  /**
+   * Never called.
+   *
+   * @deprecated A mount has one file system, whether or not it is alone.
+   */
+  @Deprecated
   ExclusiveFileSystem openExclusive(Handover handover);
 }

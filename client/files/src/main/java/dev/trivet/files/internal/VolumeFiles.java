@@ -1,0 +1,425 @@
+package dev.trivet.files.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.session.SessionRetries;
+import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.changes.Ownership;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.OpenFiles;
+import dev.trivet.files.internal.content.VolumeSpace;
+import dev.trivet.files.internal.locks.FileLocks;
+import dev.trivet.files.internal.names.Namespace;
+import dev.trivet.files.internal.names.ReplacedFiles;
+import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.files.internal.sharing.FrontEnd;
+import dev.trivet.files.internal.sharing.SharedVolume;
+import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.cache.Inode;
+import dev.trivet.mount.cache.MetadataCache;
+import dev.trivet.mount.journal.Futures;
+import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.mount.posix.FileSystemSource;
+import dev.trivet.mount.posix.OpenFlags;
+import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
+import dev.trivet.proto.files.Allocate;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.CopyRange;
+import dev.trivet.proto.files.Link;
+import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.PunchHole;
+import dev.trivet.proto.files.Rename;
+import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.xattr.Xattrs;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file system of a mount, on an exclusive or a shared volume: a facade of its {@link
+ * MountState}. A result counts only if the session is certainly live after the call.
+ */
+public final class VolumeFiles implements FileSystem, FileSystemSource {
+  private static final int OWNER_READS = 0400;
+  private static final int OWNER_WRITES = 0200;
+
+  private final MountState state;
+  private final MetadataCache cache;
+  private final Namespace names;
+  private final OpenFiles files;
+  private final VolumeSpace space;
+  private final ReplacedFiles replaced;
+  private final Ownership ownership;
+  private final @Nullable SharedVolume sharing;
+
+  /** On a shared volume, the caller must then join or resume through {@link #sharing}. */
+  public VolumeFiles(MountState state) {
+    this.state = state;
+    this.cache = state.cache();
+    this.names = state.names();
+    this.files = state.files();
+    this.space = state.space();
+    this.ownership = state.changes().ownership();
+    this.sharing = state.sharing();
+    this.replaced = new ReplacedFiles(names, state.attributes(), files, ownership);
+  }
+
+  /** Starts the file system of a session, and joins the other mounts of a shared volume. Blocks. */
+  public static VolumeFiles open(
+      VolumeSession session, MountState.Settings settings, FrontEnd frontEnd) {
+    VolumeFiles opened = new VolumeFiles(MountState.open(session, settings));
+    try {
+      if (session.isShared()) {
+        opened.sharing().join(frontEnd, SessionRetries.PATIENCE);
+      }
+      return opened;
+    } catch (RuntimeException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  /** Only for a shared volume. */
+  public SharedVolume sharing() {
+    return requireNonNull(sharing, "the volume is not shared");
+  }
+
+  /** Only for a shared volume. */
+  public FileLocks locks() {
+    return sharing().locks();
+  }
+
+  public OpenFiles openFiles() {
+    return files;
+  }
+
+  /** Whether the mount owns the whole volume. */
+  public boolean isAlone() {
+    return ownership.ownsAll();
+  }
+
+  /** Whether the mount changes an inode without asking the cluster. */
+  public boolean owns(long inode) {
+    return ownership.owns(inode);
+  }
+
+  @Override
+  public FileSystem enter() {
+    return this;
+  }
+
+  @Override
+  public void leave() {
+    if (sharing != null) {
+      sharing.responded();
+    }
+  }
+
+  @Override
+  public void forget(long inode) {
+    replaced.forget(inode);
+  }
+
+  @Override
+  public long uncommittedBytes() {
+    return files.uncommittedBytes();
+  }
+
+  @Override
+  public boolean isCommitted() {
+    return (sharing == null || sharing.locks().isEmpty()) && files.isCommitted();
+  }
+
+  @Override
+  public void commitAll() {
+    replaced.forgetAll();
+    files.syncAccepted();
+    if (sharing != null) {
+      sharing.returnAll();
+    }
+  }
+
+  @Override
+  public List<Long> lostWrites() {
+    return files.lostWrites().elements();
+  }
+
+  @Override
+  public void close() {
+    state.close();
+  }
+
+  @Override
+  public @Nullable Attributes lookup(long parent, ByteString name) {
+    return names.lookup(parent, name);
+  }
+
+  @Override
+  public int entrySeconds(long parent, ByteString name, @Nullable Attributes found) {
+    return sharing == null || sharing.leaseName(parent, name, found) ? CACHE_SECONDS : 0;
+  }
+
+  /**
+   * The kernel ignores a notification for an inode that it does not know yet, so another mount's
+   * change that overtakes the response would go unnoticed.
+   */
+  @Override
+  public int entryAttributeSeconds() {
+    return isAlone() ? CACHE_SECONDS : 0;
+  }
+
+  @Override
+  public Attributes make(MakeNode node) {
+    return names.make(node);
+  }
+
+  @Override
+  public Attributes create(MakeNode node, OpenFlags flags) {
+    while (true) {
+      Attributes existing = flags.isExclusive() ? null : lookup(node.getParent(), node.getName());
+      if (existing != null) {
+        return openExisting(existing, node.getUid(), flags);
+      }
+      try {
+        return names.makeOpen(node, flags.writes());
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.ENTRY_EXISTS || flags.isExclusive() || sharing == null) {
+          throw e;
+        }
+      } catch (ErrnoException e) {
+        if (e.errno() != Errno.EEXIST || flags.isExclusive()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Another mount has created the file since the kernel's lookup. The kernel takes it for new, and
+   * neither checks permissions nor truncates. ESTALE makes it start again, but only once, so the
+   * plain cases are handled here.
+   */
+  private Attributes openExisting(Attributes file, int uid, OpenFlags flags) {
+    int needed =
+        (flags.reads() ? OWNER_READS : 0)
+            | (flags.writes() || flags.truncates() ? OWNER_WRITES : 0);
+    boolean isPlain = Modes.isRegular(file) && (file.getMode() & 06000) == 0;
+    if (sharing != null
+        && (!isPlain || file.getUid() != uid || (file.getMode() & needed) != needed)) {
+      throw new ErrnoException(Errno.ESTALE);
+    }
+    long inode = file.getInode();
+    files.open(inode);
+    try {
+      return flags.truncates()
+          ? setAttributes(SetAttributes.newBuilder().setInode(inode).setSizeBytes(0).build())
+          : file;
+    } catch (RuntimeException e) {
+      close(inode);
+      throw e;
+    }
+  }
+
+  @Override
+  public Attributes link(Link link) {
+    return names.link(link);
+  }
+
+  @Override
+  public void unlink(long parent, ByteString name) {
+    names.unlink(parent, name);
+  }
+
+  @Override
+  public void removeDirectory(long parent, ByteString name) {
+    names.removeDirectory(parent, name);
+  }
+
+  @Override
+  public void rename(Rename rename) {
+    if (sharing != null) {
+      sharing.beforeRename(rename);
+    }
+    replaced.rename(rename);
+  }
+
+  @Override
+  public void rename(Rename rename, MakeNode whiteout) {
+    if (sharing != null) {
+      sharing.beforeRename(rename);
+    }
+    replaced.rename(rename, whiteout);
+  }
+
+  @Override
+  public List<DirectoryName> list(long directory, ByteString after) {
+    return cache.list(directory, after);
+  }
+
+  @Override
+  public long parent(long directory) {
+    return cache.run(() -> cache.parent(cache.reference(directory)));
+  }
+
+  @Override
+  public @Nullable Attributes peek(long directory, DirectoryName listed) {
+    return cache.<@Nullable Attributes>run(
+        () -> {
+          Inode inode = cache.peek(cache.reference(directory), listed);
+          return inode == null ? null : inode.visibleAttributes();
+        });
+  }
+
+  @Override
+  public void syncDirectory(long directory) {
+    if (directory == InodeRules.ROOT) {
+      files.makeAllDurable();
+    } else {
+      files.flushUnowned();
+      files.awaitClosed(unused -> true);
+      state.changes().syncJournal();
+    }
+  }
+
+  @Override
+  public Attributes attributes(long inode) {
+    return state.attributes().get(inode);
+  }
+
+  @Override
+  public Attributes setAttributes(SetAttributes change) {
+    return state.attributes().set(change);
+  }
+
+  @Override
+  public Xattrs xattrs(long inode) {
+    return state.xattrs().of(inode);
+  }
+
+  @Override
+  public void setXattr(long inode, ByteString name, ByteString value) {
+    state.xattrs().set(inode, name, value);
+  }
+
+  @Override
+  public void setAccessAcl(long inode, PosixAcl acl, boolean dropsSetGroupId) {
+    state.xattrs().setAccessAcl(inode, acl, dropsSetGroupId);
+  }
+
+  @Override
+  public boolean removeXattr(long inode, ByteString name) {
+    return state.xattrs().remove(inode, name);
+  }
+
+  @Override
+  public boolean open(long inode) {
+    files.open(inode);
+    return !files.mayCacheBeWrong(inode);
+  }
+
+  @Override
+  public void close(long inode) {
+    files.close(inode);
+  }
+
+  @Override
+  public void read(long inode, long offset, ByteBuffer target) {
+    files.require(inode).read(offset, target);
+  }
+
+  @Override
+  public int write(long inode, long offset, ByteBuffer data, boolean mayBeShort) {
+    OpenFile file = files.require(inode);
+    int accepted = space.write(file, offset, data, mayBeShort);
+    if (!mayBeShort) {
+      // Mapped pages may arrive after the close, and munmap does not wait for the RELEASE.
+      files.markClosed(file);
+    }
+    return accepted;
+  }
+
+  @Override
+  public int append(long inode, ByteBuffer data) {
+    return write(inode, OpenFile.APPEND, data, true);
+  }
+
+  @Override
+  public void writeFailed(long inode, boolean isLost) {
+    if (isLost) {
+      files.lostWrites().add(inode);
+    } else {
+      files.distrustCache(inode);
+    }
+  }
+
+  @Override
+  public void flush(long inode, Consumer<CompletableFuture<Void>> await) {
+    files.flush(files.require(inode), await);
+  }
+
+  @Override
+  public void orderWrites(long inode, Consumer<CompletableFuture<Void>> await) {
+    await.accept(files.require(inode).flush());
+  }
+
+  @Override
+  public void sync(long inode) {
+    files.sync(files.require(inode));
+  }
+
+  @Override
+  public void allocate(Allocate range) {
+    if (range.getKeepSize() || range.getZero()) {
+      state.changes().requireExtended();
+    }
+    space.allocate(files.require(range.getInode()), range);
+  }
+
+  @Override
+  public void punchHole(PunchHole range) {
+    state.changes().requireExtended();
+    OpenFile file = files.require(range.getInode());
+    file.decide(Operation.newBuilder().setPunchHole(range), null, file);
+  }
+
+  @Override
+  public long seek(long inode, long offset, boolean wantsHole) {
+    return files.require(inode).seek(offset, wantsHole);
+  }
+
+  @Override
+  public long copy(CopyRange range) {
+    state.changes().requireExtended();
+    OpenFile target = files.require(range.getTargetInode());
+    OpenFile source = files.require(range.getSourceInode());
+    Futures.join(source.flush());
+    return space.copy(source, target, range).getCopiedBytes();
+  }
+
+  @Override
+  public Usage usage() {
+    return space.usage();
+  }
+
+  @Override
+  public void writeBackOld() {
+    if (!state.changes().store().cluster().isReadOnly()) {
+      space.refresh();
+    }
+    files.writeBackOld();
+  }
+
+  @Override
+  public void syncAll() {
+    files.syncAll();
+  }
+}

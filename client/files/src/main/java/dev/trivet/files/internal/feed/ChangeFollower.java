@@ -1,0 +1,253 @@
+package dev.trivet.files.internal.feed;
+
+import static java.util.Objects.requireNonNull;
+import static org.slf4j.MarkerFactory.getMarker;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.sharing.ChangeFeed;
+import dev.trivet.proto.sharing.FollowChangesRequest;
+import dev.trivet.proto.sharing.MountStatus;
+import dev.trivet.proto.sharing.ReadSharedRequest;
+import dev.trivet.proto.sharing.ReadSharedResponse;
+import dev.trivet.proto.sharing.SharedMountsGrpc;
+import dev.trivet.proto.sharing.VolumeChange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the volume's changes, in order, to everything that this mount caches.
+ *
+ * <p>Changes arrive with a long poll, and also with each read and each of the mount's own changes.
+ * So a result never shows a later state than the cache does. Thread-safe; its lock is taken before
+ * the cache's.
+ */
+public final class ChangeFollower {
+  private static final Logger LOG = LoggerFactory.getLogger(ChangeFollower.class);
+  private static final Duration RETRY = Duration.ofMillis(200);
+
+  /** How long the running poll gets to bring a change, before another request is sent for it. */
+  private static final Duration POLL_WAIT = Duration.ofMillis(3);
+
+  /** Called under the follower's lock; must not block. */
+  public interface Listener {
+    /** Gets each change once, before it counts as applied. */
+    void changed(VolumeChange change);
+
+    /** Gets an inode's attributes at the position of the last applied change. */
+    void refreshed(Attributes stored, long position);
+  }
+
+  private final Cluster cluster;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition hasNews = lock.newCondition();
+
+  // Written under the lock.
+  private volatile long applied;
+  private volatile long lastForeign;
+  private volatile long seenByOthers;
+  private volatile MountStatus status = MountStatus.getDefaultInstance();
+  private volatile long logIndex;
+  private volatile boolean wasDelegated;
+
+  private volatile boolean isRelayed;
+  private volatile @Nullable Listener listener;
+
+  public ChangeFollower(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Must precede the first request. */
+  public void setListener(Listener listener) {
+    this.listener = listener;
+  }
+
+  /** The position of the last applied change. */
+  public long applied() {
+    return applied;
+  }
+
+  public MountStatus status() {
+    return status;
+  }
+
+  /** Whether the acknowledgements in this mount's polls reach all other mounts. */
+  public boolean isRelayed() {
+    return isRelayed;
+  }
+
+  /**
+   * Polls until the session is over. Each poll acknowledges changes before it.
+   *
+   * @param acknowledgeable the position to acknowledge, given the applied one
+   * @param onNews called after each response
+   */
+  public void follow(LongUnaryOperator acknowledgeable, Runnable onNews)
+      throws InterruptedException {
+    while (!cluster.isOver()) {
+      try {
+        FollowChangesRequest.Builder request = request().setKnown(status).setKnownIndex(logIndex);
+        ChangeFeed feed =
+            fetch(request.setAcknowledged(acknowledgeable.applyAsLong(request.getAfter())));
+        isRelayed = feed.getRelaysAcknowledgements();
+        apply(feed);
+        onNews.run();
+      } catch (TrivetException e) {
+        LOG.debug(getMarker("ChangeFollower.poll-failed"), "failed to poll for changes", e);
+        Thread.sleep(RETRY);
+      }
+    }
+  }
+
+  /** Returns as soon as there are news, and after about a second otherwise. */
+  public void poll() {
+    poll(logIndex);
+  }
+
+  private void poll(long knownIndex) {
+    apply(fetch(request().setKnown(status).setKnownIndex(knownIndex)));
+  }
+
+  /** Applies every change that was committed before this call. */
+  public void catchUp() {
+    applyFully(fetch(request()));
+  }
+
+  /** Applies the changes up to a position that is known to exist. */
+  public void advanceTo(long position) {
+    await(() -> applied >= position, POLL_WAIT);
+    while (applied < position) {
+      apply(fetch(request()));
+    }
+  }
+
+  /**
+   * Reads metadata, and applies the changes that lead up to it. Waits if another mount has to
+   * return the inode.
+   */
+  public ReadSharedResponse read(ReadSharedRequest.Builder request) {
+    ReadSharedResponse response =
+        cluster.call(
+            SharedMountsGrpc.getReadSharedMethod(),
+            request.setSessionId(cluster.sessionId()).setAfter(applied).build());
+    applyFully(response.getFeed());
+    if (wasDelegated) {
+      // An owner's writes are not in the feed, and a late read-ahead may have followed its offer.
+      List<Long> shown = new ArrayList<>(List.of(response.getAttributes().getInode()));
+      response.getEntriesList().forEach(entry -> shown.add(entry.getAttributes().getInode()));
+      cluster.changed(shown, response.getFeed().getLogIndex());
+    }
+    return response;
+  }
+
+  /** Applies a change of this mount, which was committed at a log index, and all before it. */
+  public void applyOwn(VolumeChange change, long index) {
+    long previous = change.getPosition() - 1;
+    await(() -> applied >= previous, POLL_WAIT);
+    while (applied < previous) {
+      poll(index);
+    }
+    lock.lock();
+    try {
+      applyChange(change, index);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private FollowChangesRequest.Builder request() {
+    return FollowChangesRequest.newBuilder()
+        .setSessionId(cluster.sessionId())
+        .setAfter(applied)
+        .setWantsAttributes(true);
+  }
+
+  private ChangeFeed fetch(FollowChangesRequest.Builder request) {
+    return cluster.call(SharedMountsGrpc.getFollowChangesMethod(), request.build());
+  }
+
+  private void applyFully(ChangeFeed feed) {
+    apply(feed);
+    advanceTo(feed.getPosition());
+  }
+
+  private void apply(ChangeFeed feed) {
+    lock.lock();
+    try {
+      cluster.changed(List.of(), feed.getLogIndex());
+      for (VolumeChange change : feed.getChangesList()) {
+        applyChange(change, feed.getLogIndex());
+      }
+      if (feed.getChangesCount() == 0) {
+        // A new mount skips the changes that were trimmed before it came.
+        applied = Math.max(applied, feed.getPosition());
+      }
+      if (applied == feed.getPosition()) {
+        feed.getAttributesList().forEach(each -> requireNonNull(listener).refreshed(each, applied));
+      }
+      if (feed.getLogIndex() >= logIndex) {
+        logIndex = feed.getLogIndex();
+        status = feed.getStatus();
+        wasDelegated = wasDelegated || status.getIsDelegated();
+      }
+      seenByOthers = Math.max(seenByOthers, feed.getStatus().getSeenByOthers());
+      hasNews.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void applyChange(VolumeChange change, long index) {
+    if (change.getPosition() <= applied) {
+      return;
+    }
+    cluster.changed(change.getInodesList(), index);
+    requireNonNull(listener).changed(change);
+    if (!change.getIsOwn()) {
+      lastForeign = change.getPosition();
+    }
+    applied = change.getPosition();
+  }
+
+  /** Waits until no other mount can serve what this mount's changes up to a position outdated. */
+  public void awaitSeenByOthers(long position) {
+    while (seenByOthers < position) {
+      if (cluster.isOver()) {
+        throw ErrorCode.SESSION_EXPIRED.exception();
+      }
+      await(() -> seenByOthers >= position, RETRY);
+    }
+  }
+
+  /** Waits until a change of another mount follows the given one, but no longer than the limit. */
+  public void awaitForeign(long after, Duration limit) {
+    await(() -> lastForeign > after, limit);
+  }
+
+  private void await(BooleanSupplier isDone, Duration limit) {
+    lock.lock();
+    try {
+      long left = limit.toNanos();
+      while (left > 0 && !isDone.getAsBoolean()) {
+        left = hasNews.awaitNanos(left);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ErrorCode.OUTCOME_UNKNOWN.exception("interrupted while waiting for other mounts", e);
+    } finally {
+      lock.unlock();
+    }
+  }
+}

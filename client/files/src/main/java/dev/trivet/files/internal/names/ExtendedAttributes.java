@@ -1,0 +1,121 @@
+package dev.trivet.files.internal.names;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.files.internal.changes.Changes;
+import dev.trivet.files.internal.changes.Decision;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.content.OpenFiles;
+import dev.trivet.files.internal.content.VolumeSpace;
+import dev.trivet.mount.cache.Inode;
+import dev.trivet.mount.cache.MetadataCache;
+import dev.trivet.mount.journal.Futures;
+import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.mount.posix.Privileges;
+import dev.trivet.posix.Modes;
+import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.SetXattr;
+import dev.trivet.xattr.Xattrs;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes extended attributes, and keeps an access ACL consistent with the mode.
+ * Thread-safe, provided that one inode has one change at a time, which the kernel ensures.
+ */
+public final class ExtendedAttributes {
+  private final MetadataCache cache;
+  private final Changes changes;
+  private final OpenFiles files;
+  private final VolumeSpace space;
+
+  public ExtendedAttributes(
+      MetadataCache cache, Changes changes, OpenFiles files, VolumeSpace space) {
+    this.cache = cache;
+    this.changes = changes;
+    this.files = files;
+    this.space = space;
+  }
+
+  public Xattrs of(long inode) {
+    return cache.run(() -> cache.xattrs(cache.inode(inode)));
+  }
+
+  /** Creates or replaces an attribute other than the access ACL. */
+  public void set(long inode, ByteString name, ByteString value) {
+    change(SetXattr.newBuilder().setInode(inode).setName(name).setValue(value).build());
+  }
+
+  /** Sets the access ACL, and with it the mode. */
+  public void setAccessAcl(long inode, PosixAcl acl, boolean dropsSetGroupId) {
+    int mode = cache.run(() -> cache.inode(inode).visibleAttributes().getMode());
+    change(acl.toChange(inode, acl.modeFor(mode, dropsSetGroupId)));
+  }
+
+  /** Returns false if there is no such attribute. */
+  public boolean remove(long inode, ByteString name) {
+    if (of(inode).get(name) == null) {
+      return false;
+    }
+    change(SetXattr.newBuilder().setInode(inode).setName(name).build());
+    return true;
+  }
+
+  /** Null if the inode has none. Must be called inside a run of the cache. */
+  @Nullable PosixAcl accessAcl(Inode inode) {
+    return acl(cache.xattrs(inode), PosixAcl.ACCESS);
+  }
+
+  /** The chmod of an inode with this access ACL. Must be called inside a run of the cache. */
+  void changeMode(Inode inode, PosixAcl acl, int mode) {
+    apply(acl.withPermissions(mode).toChange(inode.number(), mode));
+  }
+
+  private void change(SetXattr change) {
+    changes.requireExtended();
+    Xattrs before = of(change.getInode());
+    int growth = changed(before, change).sizeBytes() - before.sizeBytes();
+    // Writing a file drops its capabilities, so they must not be committed before its content.
+    OpenFile file = files.find(change.getInode());
+    if (file != null && change.hasValue() && change.getName().equals(Privileges.CAPABILITIES)) {
+      Futures.join(file.flush());
+    }
+    files.flushUnlessOwned(change.getInode());
+    space.add(Math.max(0, growth), fits -> changes.make(() -> make(change, fits)));
+    changes.drainIfLarge(change.getValue().size());
+  }
+
+  private Decision make(SetXattr change, boolean fits) {
+    Inode inode = cache.inode(change.getInode());
+    if (!files.mayAccept(inode) || !changes.mayAccept(fits, inode)) {
+      return changes.propose(Operation.newBuilder().setSetXattr(change), inode);
+    }
+    apply(change);
+    return Decision.ACCEPTED;
+  }
+
+  private void apply(SetXattr change) {
+    Inode inode = cache.inode(change.getInode());
+    Xattrs after = changed(cache.xattrs(inode), change);
+    long now = changes.now();
+    // As in InodeAttributes: the cluster no longer has an inode that is removed and not open.
+    if (!inode.isRemoved() || files.isOpen(inode)) {
+      changes.record(Operation.newBuilder().setSetXattr(change), now, inode);
+    }
+    cache.setXattrs(inode, after);
+    inode.update(
+        each -> {
+          each.setChangeTimeNanos(now);
+          if (change.hasMode()) {
+            Modes.setPermissions(each, change.getMode());
+          }
+        });
+  }
+
+  private static Xattrs changed(Xattrs before, SetXattr change) {
+    return before.with(change.getName(), change.hasValue() ? change.getValue() : null);
+  }
+
+  private static @Nullable PosixAcl acl(Xattrs xattrs, ByteString name) {
+    ByteString value = xattrs.get(name);
+    return value == null ? null : PosixAcl.parse(value);
+  }
+}

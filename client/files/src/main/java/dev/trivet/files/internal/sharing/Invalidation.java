@@ -1,0 +1,44 @@
+package dev.trivet.files.internal.sharing;
+
+import dev.trivet.files.internal.feed.ChangeFollower;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.sharing.VolumeChange;
+import java.util.List;
+
+/**
+ * Applies the feed to all that caches the volume. Each layer is updated before those that are
+ * filled from it.
+ */
+record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, FrontEnd frontEnd)
+    implements ChangeFollower.Listener {
+  @Override
+  public void changed(VolumeChange change) {
+    change
+        .getOrphansList()
+        .forEach(inode -> parts.changes().orphans().add(inode, change.getPosition()));
+    parts.cache().apply(change);
+    grants.observe(change);
+    if (change.getIsOwn()) {
+      return;
+    }
+    parts.leases().revoke(change);
+    frontEnd.changed(change);
+    // The cache has dropped the offered inodes, so any later use reads them, which ends the offer.
+    List<Long> used = change.getOfferedList().stream().filter(this::isInUse).toList();
+    if (!used.isEmpty()) {
+      acknowledger.decline(change.getPosition(), used);
+    }
+  }
+
+  private boolean isInUse(long inode) {
+    return parts.files().find(inode) != null
+        || parts.locks().lockedFiles().contains(inode)
+        || parts.leases().hasNameIn(inode)
+        || frontEnd.isInUse(inode);
+  }
+
+  @Override
+  public void refreshed(Attributes stored, long position) {
+    parts.cache().refresh(stored, position);
+  }
+}

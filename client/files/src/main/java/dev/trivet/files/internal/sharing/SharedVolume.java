@@ -1,0 +1,197 @@
+package dev.trivet.files.internal.sharing;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.changes.Changes;
+import dev.trivet.files.internal.content.OpenFiles;
+import dev.trivet.files.internal.content.VolumeSpace;
+import dev.trivet.files.internal.feed.ChangeFollower;
+import dev.trivet.files.internal.feed.MountUpdater;
+import dev.trivet.files.internal.locks.FileLocks;
+import dev.trivet.files.internal.threads.Threads;
+import dev.trivet.mount.cache.MetadataCache;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.Rename;
+import dev.trivet.proto.resume.SavedLock;
+import dev.trivet.proto.sharing.MountUpdate;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mount's membership among the mounts of a shared volume, and the threads that keep it up. They
+ * end with the session. Thread-safe.
+ */
+public final class SharedVolume {
+  /** Outlasts the last steps of a handover to another process. */
+  private static final Duration HANDOVER = Duration.ofSeconds(10);
+
+  private interface Step {
+    void run() throws InterruptedException;
+  }
+
+  private final Parts parts;
+  private final ChangeFollower follower;
+  private final Acknowledger acknowledger;
+  private final Grants grants;
+  private final Returns returns;
+
+  /** Must be followed by {@link #join} or {@link #resume}. */
+  public SharedVolume(MetadataCache cache, Changes changes, OpenFiles files, VolumeSpace space) {
+    MountUpdater updates = new MountUpdater(changes.store().cluster());
+    // Unlike the session's clock, the kernel's stops while the machine is suspended.
+    EntryLeases leases = new EntryLeases(cache, changes.ownership(), System::nanoTime);
+    parts =
+        new Parts(
+            cache, changes, files, space, updates, new FileLocks(changes, files, updates), leases);
+    follower = parts.follower();
+    acknowledger = new Acknowledger(changes.store(), updates, leases, files);
+    grants = new Grants(changes);
+    returns = new Returns(parts, acknowledger, grants);
+  }
+
+  /**
+   * Joins the volume's other mounts. Blocks.
+   *
+   * @throws TrivetException VOLUME_IN_USE if another mount stays alone beyond the limit
+   */
+  public void join(FrontEnd frontEnd, Duration limit) {
+    long began = parts.cluster().nanoTime();
+    follow(frontEnd);
+    while (follower.status().getIsOtherAlone()) {
+      if (parts.cluster().nanoTime() - began > limit.toNanos()) {
+        throw ErrorCode.VOLUME_IN_USE.exception(
+            "another mount has not committed its writes within "
+                + limit.toSeconds()
+                + " s, so it cannot share the volume yet");
+      }
+      follower.poll();
+    }
+    if (returns.isOnlyWriter()) {
+      returns.becomeAlone();
+    }
+    startThreads(frontEnd);
+  }
+
+  /**
+   * Continues the mount of another process. It starts by owning nothing, which is right whatever
+   * that process owned. Blocks.
+   *
+   * @param base higher than every number that was given to an update
+   * @param reopen opens the files of that process, before any offer is acknowledged
+   */
+  public void resume(FrontEnd frontEnd, long base, List<SavedLock> locks, Runnable reopen) {
+    parts.updates().continueAfter(base);
+    locks().restore(locks);
+    locks().lockedFiles().forEach(locks()::publish);
+    parts.updates().request(MountUpdate.newBuilder().setAlone(false));
+    follow(frontEnd);
+    reopen.run();
+    parts.leases().revokeAll(1);
+    startThreads(frontEnd);
+  }
+
+  private void follow(FrontEnd frontEnd) {
+    follower.setListener(new Invalidation(parts, acknowledger, grants, frontEnd));
+    follower.catchUp();
+    parts.space().reset();
+  }
+
+  private void startThreads(FrontEnd frontEnd) {
+    repeat(
+        "volume-changes",
+        () ->
+            follower.follow(
+                acknowledger::acknowledgeable,
+                () -> {
+                  locks().wake();
+                  returns.wakeIfAwaited();
+                }));
+    repeat("volume-acknowledger", acknowledger::step);
+    repeat("volume-grants", grants::step);
+    repeat("volume-returns", returns::step);
+    repeat(
+        "volume-shared-write-back",
+        () -> {
+          Thread.sleep(OpenFiles.ROUND);
+          parts.files().proposeDue();
+          parts.leases().removeExpired();
+          frontEnd.tick();
+        });
+    repeat(
+        "volume-locks",
+        () -> {
+          Thread.sleep(OpenFiles.ROUND);
+          locks().expireCloses();
+        });
+  }
+
+  private void repeat(String name, Step step) {
+    Threads.start(name, () -> repeatOrFence(step));
+  }
+
+  /** Without any of its threads, the mount would hold up the others or serve outdated data. */
+  private void repeatOrFence(Step step) {
+    RuntimeException cause = new IllegalStateException("a thread of the shared mount has ended");
+    try {
+      while (!parts.cluster().isOver()) {
+        step.run();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      cause = e;
+    } finally {
+      parts.cluster().fence(cause);
+    }
+  }
+
+  public FileLocks locks() {
+    return parts.locks();
+  }
+
+  /** The position of the last applied change. */
+  public long position() {
+    return follower.applied();
+  }
+
+  /**
+   * Whether the front end may cache the result of a lookup. The same thread must then call {@link
+   * #responded}.
+   */
+  public boolean leaseName(long parent, ByteString name, @Nullable Attributes found) {
+    return parts.leases().grant(parent, name, found, parts.changes().now());
+  }
+
+  /** The calling thread has sent its response. */
+  public void responded() {
+    parts.leases().responded();
+  }
+
+  /** Must precede each rename, because the front end's cached names move with it. */
+  public void beforeRename(Rename rename) {
+    if (rename.getOldParent() != rename.getNewParent()) {
+      parts.leases().movingInto(rename.getNewParent());
+      parts.leases().movingInto(rename.getOldParent());
+    }
+  }
+
+  /**
+   * Returns all delegations, so that no other mount needs this one while its process is replaced.
+   */
+  public void returnAll() {
+    synchronized (parts.cache()) {
+      grants.suspend(HANDOVER);
+    }
+    returns.returnAll();
+  }
+
+  /**
+   * Reports that mapped pages of a file may have undone another mount's writes, for the cluster's
+   * verdict.
+   */
+  public void reportMappedConflict(long inode) {
+    parts.updates().send(MountUpdate.newBuilder().setMappedConflictInode(inode));
+  }
+}

@@ -1,0 +1,162 @@
+package dev.trivet.mount.internal.requests;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.mount.posix.FileTypes;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.resume.OpenDirectory;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Requests on open directories. Positions 0 and 1 are the directory and its parent; position {@code
+ * n + 2} is name {@code n} of the {@link DirectoryStream}.
+ */
+final class DirectoryRequests {
+  private static final ByteString SELF = ByteString.copyFromUtf8(".");
+  private static final ByteString PARENT = ByteString.copyFromUtf8("..");
+  private static final int FIRST_NAME = 2;
+
+  /** Of the streams of all mounts. */
+  private static final AtomicLong RETAINED_BYTES = new AtomicLong();
+
+  private final AtomicLong handles = new AtomicLong();
+
+  /** Bounded by the system's limit of open files. */
+  private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
+
+  /** No request may be running. */
+  List<OpenDirectory> save() {
+    List<OpenDirectory> saved = new ArrayList<>();
+    streams.forEach((handle, stream) -> saved.add(stream.save().setHandle(handle).build()));
+    return saved;
+  }
+
+  /**
+   * Takes over the directories of the previous process.
+   *
+   * @param base higher than all of its handles
+   */
+  void restore(List<OpenDirectory> saved, long base) {
+    handles.set(base);
+    for (OpenDirectory each : saved) {
+      DirectoryStream stream = new DirectoryStream(RETAINED_BYTES);
+      stream.restore(each);
+      streams.put(each.getHandle(), stream);
+    }
+  }
+
+  void open(Request request) {
+    long handle = handles.incrementAndGet();
+    streams.put(handle, new DirectoryStream(RETAINED_BYTES));
+    Answers.opened(request.reply(), handle, 0);
+  }
+
+  void release(Request request) {
+    close(request.body().getLong(0));
+    request.reply();
+  }
+
+  /** Forgets a handle that {@link #open} returned. */
+  void close(long handle) {
+    DirectoryStream stream = streams.remove(handle);
+    if (stream != null) {
+      synchronized (stream) {
+        stream.rewind();
+      }
+    }
+  }
+
+  /** The kernel does not release the directories of a mount that ends while they are open. */
+  void closeAll() {
+    streams.keySet().forEach(this::close);
+  }
+
+  void sync(FileSystem files, Request request) {
+    files.syncDirectory(request.node());
+    request.reply();
+  }
+
+  /** {@code fuse_read_in}: as many names as fit, from a position on. */
+  void read(FileSystem files, Request request, boolean withEntries) {
+    ByteBuffer body = request.body();
+    long position = body.getLong(8);
+    if (position < 0) {
+      throw new ErrnoException(Errno.EINVAL);
+    }
+    DirectoryStream stream =
+        position == 0
+            ? streams.computeIfAbsent(body.getLong(0), _ -> new DirectoryStream(RETAINED_BYTES))
+            : streams.get(body.getLong(0));
+    if (stream == null) {
+      // The listing began in a process that has died. Counting again might skip names.
+      throw new ErrnoException(Errno.ESTALE);
+    }
+    ByteBuffer reply = request.reply();
+    reply.limit(Math.min(body.getInt(16), reply.capacity()));
+    try {
+      synchronized (stream) {
+        if (position == 0) {
+          stream.rewind();
+        }
+        stream.lastRead = Math.max(0, position - FIRST_NAME);
+        while (put(files, reply, request.node(), stream, position, withEntries)) {
+          position++;
+        }
+      }
+    } catch (TrivetException e) {
+      // A directory that was removed while it is open is empty.
+      if (e.code() != ErrorCode.NO_ENTRY) {
+        throw e;
+      }
+      reply.clear();
+    }
+  }
+
+  /** Returns false at the end of the directory, and when the reply is full. */
+  private static boolean put(
+      FileSystem files,
+      ByteBuffer reply,
+      long directory,
+      DirectoryStream stream,
+      long position,
+      boolean withEntry) {
+    DirectoryName listed =
+        position < FIRST_NAME
+            ? dot(files, directory, position)
+            : stream.get(position - FIRST_NAME, after -> files.list(directory, after));
+    if (listed == null || Answers.nameBytes(listed.name().size(), withEntry) > reply.remaining()) {
+      return false;
+    }
+    if (withEntry) {
+      // Attributes make the kernel believe that the name refers to the inode. Without them it looks
+      // the name up when it needs to.
+      Attributes current = position < FIRST_NAME ? null : files.peek(directory, listed);
+      if (current == null) {
+        Answers.noEntry(reply, 0);
+      } else {
+        int seconds = files.entrySeconds(directory, listed.name(), current);
+        Answers.entry(reply, FileTypes.stat(current), seconds, files.entryAttributeSeconds());
+      }
+    }
+    Answers.name(reply, listed.inode(), listed.mode(), listed.name().toByteArray(), position + 1);
+    return true;
+  }
+
+  private static DirectoryName dot(FileSystem files, long directory, long position) {
+    return position == 0
+        ? new DirectoryName(SELF, directory, FileTypes.DIRECTORY)
+        : new DirectoryName(PARENT, files.parent(directory), FileTypes.DIRECTORY);
+  }
+}
