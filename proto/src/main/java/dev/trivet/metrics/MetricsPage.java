@@ -19,8 +19,11 @@ import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The values of one scrape. A metric is added once for each combination of its labels, which are
@@ -35,6 +38,7 @@ public final class MetricsPage {
   private final Map<String, GaugeSnapshot.Builder> gauges = new HashMap<>();
   private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
   private final Map<String, HistogramSnapshot.Builder> histograms = new HashMap<>();
+  private final StringBuilder included = new StringBuilder();
 
   private MetricsPage() {}
 
@@ -91,6 +95,11 @@ public final class MetricsPage {
                 .build());
   }
 
+  /** Adds the metrics that another process has {@linkplain #render rendered}. */
+  public void include(String text) {
+    included.append(text);
+  }
+
   private String text() {
     List<MetricSnapshot> all = new ArrayList<>();
     gauges.values().forEach(builder -> all.add(builder.build()));
@@ -104,6 +113,21 @@ public final class MetricsPage {
     }
     StringBuilder text = new StringBuilder(bytes.size());
     bytes.toString(UTF_8).lines().forEach(line -> text.append(withPlainValue(line)).append('\n'));
+    return included.isEmpty() ? text.toString() : merged(text.append(included).toString());
+  }
+
+  /** The format allows each metric one heading, which all of its values must follow. */
+  private static String merged(String pages) {
+    Map<String, Set<String>> linesByName = new TreeMap<>();
+    String name = "";
+    for (String line : pages.lines().toList()) {
+      if (line.startsWith("# ")) {
+        name = line.split(" ", 4)[2];
+      }
+      linesByName.computeIfAbsent(name, key -> new LinkedHashSet<>()).add(line + "\n");
+    }
+    StringBuilder text = new StringBuilder(pages.length());
+    linesByName.values().forEach(lines -> lines.forEach(text::append));
     return text.toString();
   }
 

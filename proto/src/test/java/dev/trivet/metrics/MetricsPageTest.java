@@ -7,6 +7,17 @@ import org.junit.jupiter.api.Test;
 
 final class MetricsPageTest {
   @Test
+  void includedPagesShareTheHeadingsOfTheirMetrics() {
+    MetricSource first = page -> page.gauge("a", "A.", 1, "volume", "x");
+    MetricSource second = page -> page.counter("b_total", "B.", 2);
+    MetricSource third = page -> page.gauge("a", "A.", 3, "volume", "y");
+    String other = MetricsPage.render(List.of(third));
+
+    assertThat(MetricsPage.render(List.of(first, second, page -> page.include(other))))
+        .isEqualTo(MetricsPage.render(List.of(first, second, third)));
+  }
+
+  @Test
   void integersAreWrittenWithoutFractionOrExponent() {
     String text =
         render(

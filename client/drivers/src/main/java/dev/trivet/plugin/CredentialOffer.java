@@ -7,14 +7,12 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.rpc.Login;
 import dev.trivet.client.internal.tls.ClientCertificates;
+import dev.trivet.client.internal.tls.EncodedCertificates;
 import dev.trivet.client.internal.tls.ReloadingContext;
 import dev.trivet.errors.TrivetException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
@@ -62,15 +60,7 @@ final class CredentialOffer {
   }
 
   private static String encode(List<X509Certificate> certificates) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try {
-      for (X509Certificate certificate : certificates) {
-        bytes.writeBytes(certificate.getEncoded());
-      }
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a certificate that was parsed can be encoded", e);
-    }
-    return Base64.getEncoder().encodeToString(bytes.toByteArray());
+    return Base64.getEncoder().encodeToString(EncodedCertificates.encode(certificates));
   }
 
   /** Adds the call to those that a handler serves. */
@@ -100,11 +90,7 @@ final class CredentialOffer {
 
   private static List<X509Certificate> certificates(Struct offer, String name)
       throws GeneralSecurityException {
-    return CertificateFactory.getInstance("X.509")
-        .generateCertificates(new ByteArrayInputStream(bytes(offer, name)))
-        .stream()
-        .map(X509Certificate.class::cast)
-        .toList();
+    return EncodedCertificates.decode(bytes(offer, name));
   }
 
   private static @Nullable PrivateKey key(Struct offer) throws GeneralSecurityException {

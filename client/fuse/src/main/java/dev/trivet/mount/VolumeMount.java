@@ -1,20 +1,29 @@
 package dev.trivet.mount;
 
+import static org.slf4j.MarkerFactory.getMarker;
+
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.MetricsPage;
+import dev.trivet.mount.internal.process.ChildJvm;
+import dev.trivet.mount.internal.process.ChildMount;
+import dev.trivet.mount.internal.process.MountOrders;
 import dev.trivet.mount.internal.process.ServedMount;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.SimulatedKernel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A mounted volume. It ends when it is closed or the directory is unmounted. Either way, written
  * data is stored first, and the volume is then released for other mounts. Thread-safe.
  */
 public final class VolumeMount implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeMount.class);
+
   private final ServedMount served;
 
   VolumeMount(ServedMount served) {
@@ -24,11 +33,17 @@ public final class VolumeMount implements AutoCloseable {
   /**
    * Mounts a volume. Needs root.
    *
+   * <p>A child JVM serves the mount with the client's settings, so this program can use the files
+   * like any others. If this program ends first, the child stores what was written and unmounts.
+   * Where no child can load the classes, as from jars inside a jar, this logs a warning and acts as
+   * {@link #openInProcess}.
+   *
    * @param client owned by the caller, which closes it after the mount
    * @param mountpoint an existing directory
    * @param holder the mount's host and process, for display
    * @throws TrivetException VOLUME_NOT_FOUND; VOLUME_IN_USE while another mount has it, unless it
-   *     is shared; NOT_A_DIRECTORY; NOT_PERMITTED if the kernel rejects the mount
+   *     is shared; NOT_A_DIRECTORY; NOT_PERMITTED if the kernel rejects the mount; LOCAL_IO if the
+   *     child fails to run
    */
   public static VolumeMount open(
       TrivetClient client, String volume, Path mountpoint, String holder) {
@@ -38,7 +53,7 @@ public final class VolumeMount implements AutoCloseable {
   /**
    * As the other, for a process that mounts more than one.
    *
-   * @param budget which all of them share
+   * @param budget shared by those that this JVM serves itself; a child has its own
    */
   public static VolumeMount open(
       TrivetClient client, String volume, Path mountpoint, String holder, WriteBudget budget) {
@@ -53,7 +68,17 @@ public final class VolumeMount implements AutoCloseable {
       String holder,
       WriteBudget budget,
       MountOptions options) {
-    return openInProcess(client, volume, mountpoint, holder, budget, options);
+    ProcessBuilder jvm = ChildJvm.running(MountMain.class);
+    if (jvm == null) {
+      LOG.warn(
+          getMarker("VolumeMount.no-child-process"),
+          "this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
+              + " a java command, and jars that are plain files",
+          mountpoint);
+      return openInProcess(client, volume, mountpoint, holder, budget, options);
+    }
+    return new VolumeMount(
+        ChildMount.open(jvm, MountOrders.of(client, volume, mountpoint, holder, options)));
   }
 
   /** For tests: a mount in this process, with another time to live. */
@@ -99,7 +124,7 @@ public final class VolumeMount implements AutoCloseable {
     return served.mountpoint();
   }
 
-  /** Whether the session has ended, so that every request fails. */
+  /** Whether the session has ended or the child has died, so that every request fails. */
   public boolean isFenced() {
     return served.isFenced();
   }

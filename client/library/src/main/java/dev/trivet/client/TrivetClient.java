@@ -1,5 +1,6 @@
 package dev.trivet.client;
 
+import dev.trivet.client.internal.ClientConfiguration;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.routing.Endpoint;
@@ -60,6 +61,7 @@ public final class TrivetClient implements AutoCloseable {
 
   private static boolean isRegistered;
 
+  private final ClientConfiguration initial;
   private final ManagedChannel connection;
   private final ScheduledThreadPoolExecutor timer;
   private final ClientContext clientContext;
@@ -77,9 +79,11 @@ public final class TrivetClient implements AutoCloseable {
   private TrivetClient(
       ManagedChannel connection,
       List<String> endpoints,
-      Duration deadline,
-      Logins logins,
+      ClientConfiguration initial,
       @Nullable SslContext tls) {
+    Duration deadline = initial.deadline();
+    Logins logins = new Logins(initial.login(), initial.passwordFile());
+    this.initial = initial;
     this.connection = connection;
     this.timer =
         new ScheduledThreadPoolExecutor(
@@ -143,6 +147,22 @@ public final class TrivetClient implements AutoCloseable {
   /** Returns a builder, to set a timeout, a user or TLS. */
   public static Builder builder(List<String> endpoints) {
     return new Builder(endpoints);
+  }
+
+  /** Not for applications: connects with another client's {@link #configuration}. */
+  public static TrivetClient connectAs(ClientConfiguration other) {
+    Builder builder = builder(other.endpoints()).deadline(other.deadline());
+    builder.login = other.login();
+    builder.passwordFile = other.passwordFile();
+    builder.certificates = other.certificates();
+    builder.certificateFiles = other.certificateFiles();
+    builder.reloadsCertificates = !other.certificateFiles().equals(CertificateFiles.NONE);
+    return builder.connect();
+  }
+
+  /** Not for applications: the settings and current credentials, for a mount's process. */
+  public ClientConfiguration configuration() {
+    return initial.withCredentialsOf(frames);
   }
 
   /** Configures a client. Not thread-safe. */
@@ -285,8 +305,13 @@ public final class TrivetClient implements AutoCloseable {
       return new TrivetClient(
           withDiscovery(TcpKeepalive.noticed(channel), parsed, tls),
           parsed.stream().map(Endpoint::toString).toList(),
-          deadline,
-          new Logins(login, passwordFile),
+          new ClientConfiguration(
+              endpoints,
+              deadline,
+              login,
+              passwordFile,
+              certificates,
+              reloadsCertificates ? certificateFiles : CertificateFiles.NONE),
           tls);
     }
   }

@@ -48,6 +48,11 @@ public final class Logins {
     }
   }
 
+  /** The login that last worked, or else the first one. */
+  public Login accepted() {
+    return accepted;
+  }
+
   boolean hasUser() {
     return accepted.isSomebody();
   }

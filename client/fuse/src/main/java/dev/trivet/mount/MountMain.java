@@ -1,0 +1,23 @@
+package dev.trivet.mount;
+
+import dev.trivet.mount.internal.process.MountOrders;
+import dev.trivet.mount.internal.process.ParentLink;
+import dev.trivet.mount.kernel.MountOptions;
+import java.nio.file.Path;
+
+/** The main class of the child process of a {@link VolumeMount}. */
+final class MountMain {
+  private MountMain() {}
+
+  public static void main(String[] arguments) {
+    ParentLink.run(
+        order ->
+            LocalMount.open(
+                MountOrders.connect(order.getClient()),
+                order.getVolume(),
+                Path.of(order.getMountpoint()),
+                order.getHolder(),
+                WriteBudget.ofHeap(),
+                new MountOptions(order.getIsReadOnly(), order.getAllowsSuid())));
+  }
+}
