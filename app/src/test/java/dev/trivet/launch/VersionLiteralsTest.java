@@ -27,6 +27,8 @@ final class VersionLiteralsTest {
     "README.md," + IMAGE_TAG,
     "Dockerfile," + IMAGE_TAG,
     "client/bom/pom.xml,^  <version>(.*)</version>",
+    "client/testcontainers/src/main/java/dev/trivet/testcontainers/internal/Startup.java,"
+        + IMAGE_TAG,
     "deploy/helm/values.yaml," + IMAGE_TAG,
     "deploy/helm/Chart.yaml,^version: (.*)",
     "deploy/helm/Chart.yaml,^appVersion: \"(.*)\"",

@@ -1,22 +1,19 @@
 package dev.trivet.chaos.environment;
 
-import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import dev.trivet.testcontainers.internal.NodeContainer;
 import java.io.IOException;
-import java.time.Duration;
 
 /** A node in a container, which is created at the first start and reused for later ones. */
 final class ContainerNode implements Node {
-  private static final Duration END = Duration.ofSeconds(15);
-
   private final String name;
   private final String endpoint;
   private final NodeContainer container;
   private final EngineCalls calls;
 
-  ContainerNode(String name, String endpoint, NodeContainer container) {
-    this.name = name;
-    this.endpoint = endpoint;
+  ContainerNode(NodeContainer container) {
+    this.name = container.name();
+    this.endpoint = container.address().endpoint();
     this.container = container;
     this.calls = new EngineCalls(name);
   }
@@ -47,37 +44,22 @@ final class ContainerNode implements Node {
 
   @Override
   public void start() throws IOException {
-    calls.ask(
-        () -> {
-          if (isCreated()) {
-            engine().startContainerCmd(container.getContainerId()).exec();
-          } else {
-            container.start();
-          }
-        });
+    calls.ask(container::startNode);
   }
 
-  /**
-   * Sends SIGKILL through the Docker daemon.
-   *
-   * @throws IllegalStateException if the container keeps running
-   */
   @Override
-  public void kill() throws IOException, InterruptedException {
-    calls.ask(() -> engine().killContainerCmd(container.getContainerId()).exec());
-    if (!Waiting.comes(END, () -> !isRunning())) {
-      throw new IllegalStateException(name + " runs after it was killed");
-    }
+  public void kill() throws IOException {
+    calls.ask(container::kill);
   }
 
   @Override
   public void pause() throws IOException {
-    calls.insist(() -> engine().pauseContainerCmd(container.getContainerId()).exec());
+    calls.insist(container::pause);
   }
 
   @Override
   public void resume() throws IOException {
-    calls.insist(() -> engine().unpauseContainerCmd(container.getContainerId()).exec());
+    calls.insist(container::resume);
   }
 
   /** Uses the container's state as Docker reports it. */
@@ -97,26 +79,12 @@ final class ContainerNode implements Node {
   }
 
   void reconnect() throws IOException {
-    calls.insist(
-        () -> {
-          if (isCreated() && !container.isConnected()) {
-            container.connect(container.getContainerId());
-          }
-        });
+    calls.insist(container::reconnect);
   }
 
   /** The container's entire output. */
   String logs() {
     return calls.told(container::getLogs);
-  }
-
-  /** Removes the container and its data. */
-  void close() {
-    container.stop();
-  }
-
-  private DockerClient engine() {
-    return container.getDockerClient();
   }
 
   private ContainerState state() {

@@ -1,5 +1,8 @@
 package dev.trivet.chaos.environment;
 
+import dev.trivet.testcontainers.internal.NodeAddress;
+import dev.trivet.testcontainers.internal.NodeContainer;
+import dev.trivet.testcontainers.internal.Nodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,11 +11,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.utility.DockerImageName;
 
 /**
- * Runs nodes of the shipped image as containers of one Docker daemon, through Testcontainers. They
- * reach each other by name on an internal network. Clients reach them at ports published from a
- * second network, so that the first can be disconnected on its own.
+ * Runs nodes of the shipped image as containers of one Docker daemon, through Testcontainers.
  *
  * <p>No registry is contacted: if the image is missing, the run fails.
  */
@@ -28,8 +30,7 @@ public final class Containers implements Environment {
   private final List<ContainerNode> nodes = new ArrayList<>();
   private final List<String> s3Endpoints = new ArrayList<>();
   private final Path folder;
-  private final org.testcontainers.containers.Network peers;
-  private final org.testcontainers.containers.Network clients;
+  private final Nodes containers;
 
   /**
    * Starts nothing yet.
@@ -49,37 +50,15 @@ public final class Containers implements Environment {
     lacking.remove(Capability.TRIVET);
     lacking.remove(Capability.PAUSES);
     lacking.remove(Capability.DISCONNECTS);
-    peers =
-        org.testcontainers.containers.Network.builder()
-            .createNetworkCmdModifier(command -> command.withInternal(true))
-            .build();
-    clients = org.testcontainers.containers.Network.newNetwork();
     String engine = DockerClientFactory.instance().dockerHostIpAddress();
-    List<String> founders = new ArrayList<>();
+    List<NodeAddress> addresses = new ArrayList<>();
     for (int i = 0; i < size; i++) {
-      String name = "n" + (i + 1);
-      founders.add("%s=%s:2380/%s:2381/%s:%d".formatted(name, name, name, engine, FIRST_PORT + i));
+      addresses.add(new NodeAddress(engine, FIRST_PORT + i, FIRST_S3_PORT + i));
     }
-    for (int i = 0; i < size; i++) {
-      String name = "n" + (i + 1);
-      List<Integer> ports = List.of(FIRST_PORT + i, FIRST_S3_PORT + i);
-      s3Endpoints.add(engine + ":" + (FIRST_S3_PORT + i));
-      List<String> command =
-          List.of(
-              "serve",
-              "--name=" + name,
-              "--data=/var/lib/trivet",
-              "--bind=0.0.0.0",
-              "--raft=" + name + ":2380",
-              "--peer=" + name + ":2381",
-              "--client=" + engine + ":" + (FIRST_PORT + i),
-              "--s3=" + s3Endpoints.get(i),
-              "--initial=" + String.join(",", founders));
-      nodes.add(
-          new ContainerNode(
-              name,
-              engine + ":" + (FIRST_PORT + i),
-              new NodeContainer(image, name, clients, peers, ports, command)));
+    containers = new Nodes(DockerImageName.parse(image), addresses, List.of());
+    for (NodeContainer container : containers.containers()) {
+      nodes.add(new ContainerNode(container.withImagePullPolicy(_ -> false)));
+      s3Endpoints.add(container.address().s3Endpoint().getAuthority());
     }
   }
 
@@ -118,21 +97,14 @@ public final class Containers implements Environment {
 
   @Override
   public void close() throws IOException {
-    try {
-      Each.of(nodes, this::remove);
-    } finally {
-      peers.close();
-      clients.close();
+    try (containers) {
+      Each.of(nodes, this::saveLog);
     }
   }
 
-  private void remove(ContainerNode node) throws IOException {
-    try {
-      if (node.isCreated()) {
-        Files.writeString(folder.resolve(node.name() + ".log"), node.logs());
-      }
-    } finally {
-      node.close();
+  private void saveLog(ContainerNode node) throws IOException {
+    if (node.isCreated()) {
+      Files.writeString(folder.resolve(node.name() + ".log"), node.logs());
     }
   }
 
