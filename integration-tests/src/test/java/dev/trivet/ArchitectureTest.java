@@ -98,9 +98,10 @@ final class ArchitectureTest {
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
             .collect(groupingBy(JavaClass::getPackageName, counting()));
 
-    assertThat(sizes)
-        .allSatisfy(
-            (name, size) -> assertThat(size).as(name).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
+    assertThat(sizes.entrySet())
+        .isNotEmpty()
+        .filteredOn(size -> size.getValue() > MAX_CLASSES_PER_PACKAGE)
+        .isEmpty();
   }
 
   /** Leaves out generated code, and the fixtures in other modules' test jars. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.internal.transfer.Spool;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;

@@ -3,10 +3,11 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.cli.backup.FollowOptions;
-import dev.trivet.cli.backup.RepositoryOptions;
-import dev.trivet.cli.backup.RetentionOptions;
-import dev.trivet.cli.backup.ServiceCommand;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.RetentionOptions;
+import dev.trivet.cli.internal.backup.ServiceCommand;
+import dev.trivet.cli.internal.services.ServiceCommands;
+import dev.trivet.cli.internal.standby.FollowOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.proto.backup.BackupVerification;
@@ -48,8 +49,8 @@ final class ScheduledBackupTest {
               + " --repo-key-file "
               + Files.writeString(directory.resolve("key"), "the key of the schedule\n");
       Options options = CommandLine.populateCommand(new Options(), ("--keep 1" + repo).split(" "));
-      ServiceCommand.Factory commands =
-          new ServiceCommand.Factory(options.repo, options.accessKey, options.output);
+      ServiceCommands commands =
+          new ServiceCommands(options.repo, options.accessKey, options.output);
       String scheduled = lineOf(commands.backup("1h", "7d", options.keep));
       node.importFiles("volume", "file", BackupNode.text(1, 1_500_000));
       var _ = node.run("backup create" + repo);

@@ -3,9 +3,9 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.backup.storage.SftpLocation;
-import dev.trivet.backup.storage.SftpStorage;
-import dev.trivet.backup.storage.SshCredentials;
+import dev.trivet.backup.internal.sftp.SftpLocation;
+import dev.trivet.backup.internal.sftp.SftpStorage;
+import dev.trivet.backup.internal.sftp.SshCredentials;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.foreign.ForeignProgram;

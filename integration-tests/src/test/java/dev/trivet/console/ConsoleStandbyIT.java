@@ -2,7 +2,7 @@ package dev.trivet.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.backup.StandbyClient;
+import dev.trivet.backup.internal.standby.StandbyClient;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;

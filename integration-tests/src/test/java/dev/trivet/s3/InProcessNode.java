@@ -6,7 +6,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.trivet.Ports;
 import dev.trivet.api.s3.S3Options;
-import dev.trivet.backup.storage.S3Clients;
+import dev.trivet.backup.internal.s3.S3Clients;
 import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class ApiCompatibilityIT {
   /** Classes have moved between these jars, so they are compared as one set. */
   private static final Pattern CLIENT_JARS =
-      Pattern.compile("trivet-(proto|client|mount|backup|installer|cli)-.*");
+      Pattern.compile("trivet-(proto|client|files|nio|fuse|docker|mount|backup|installer|cli)-.*");
 
   @TempDir private Path directory;
 
@@ -62,7 +62,11 @@ final class ApiCompatibilityIT {
     assertThat(classes)
         .extracting(JApiClass::getFullyQualifiedName)
         .contains("dev.trivet.client.TrivetClient", "dev.trivet.errors.ErrorCode");
-    List<JApiClass> broken = classes.stream().filter(type -> !type.isBinaryCompatible()).toList();
+    List<JApiClass> broken =
+        classes.stream()
+            .filter(type -> !PublicTypes.mayChange(type.getFullyQualifiedName()))
+            .filter(type -> !type.isBinaryCompatible())
+            .toList();
     assertThat(broken.size()).as(() -> report(broken)).isZero();
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.backup;
 
+import dev.trivet.backup.internal.transfer.BackupCalls;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;

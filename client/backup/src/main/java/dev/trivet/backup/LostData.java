@@ -3,6 +3,7 @@ package dev.trivet.backup;
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.transfer.ChunkReader;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.objects.Manifests;

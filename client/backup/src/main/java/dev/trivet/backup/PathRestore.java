@@ -5,6 +5,7 @@ import dev.trivet.archive.FileSession;
 import dev.trivet.backup.TargetDirectory.Kind;
 import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.backup.internal.transfer.ChunkReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;

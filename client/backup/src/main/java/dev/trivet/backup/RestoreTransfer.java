@@ -7,6 +7,9 @@ import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.internal.SavedIndex;
 import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.internal.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.repository.Workers;
@@ -191,7 +194,7 @@ public final class RestoreTransfer {
   }
 
   /** Returns the bytes that the job lacked. */
-  long sendExtents(long job, ContentReader reader) {
+  public long sendExtents(long job, ContentReader reader) {
     try (DiskMap sizes = new DiskMap()) {
       long bytes = 0;
       for (SectionIndex part : parts(reader::read)) {

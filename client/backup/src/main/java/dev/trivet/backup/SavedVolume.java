@@ -3,6 +3,7 @@ package dev.trivet.backup;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.transfer.ChunkReader;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.posix.InodeRules;

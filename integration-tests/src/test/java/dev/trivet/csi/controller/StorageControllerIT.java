@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.csi.internal.claims.ClaimManifests;
+import dev.trivet.csi.internal.claims.ClaimRecorder;
+import dev.trivet.csi.internal.claims.Reclaimer;
+import dev.trivet.csi.internal.claims.Resource;
+import dev.trivet.csi.internal.claims.WorkQueue;
 import dev.trivet.csi.kubernetes.ApiException;
 import dev.trivet.csi.kubernetes.ApiObject;
 import dev.trivet.csi.kubernetes.InMemoryApiServer;

@@ -2,6 +2,8 @@ package dev.trivet.backup.storage;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.trivet.backup.internal.s3.S3Access;
+import dev.trivet.backup.internal.s3.S3Clients;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
@@ -34,7 +36,8 @@ public final class S3Storage implements Storage {
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
   /** The server's address and the credentials. */
-  public record Endpoint(URI uri, String region, String accessKeyId, String secretKey) {
+  public record Endpoint(URI uri, String region, String accessKeyId, String secretKey)
+      implements S3Access {
     @Override
     public String toString() {
       return uri.toString();

@@ -6,6 +6,8 @@ import dev.trivet.backup.RestoreTransfer;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.TerminalProgress;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;

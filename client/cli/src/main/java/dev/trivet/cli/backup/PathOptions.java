@@ -1,6 +1,7 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.PathRestore;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.settings.OfOneCommand;
 import java.nio.file.Path;

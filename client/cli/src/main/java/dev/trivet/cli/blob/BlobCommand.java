@@ -1,14 +1,15 @@
 package dev.trivet.cli.blob;
 
+import dev.trivet.cli.internal.buckets.BlobAddress;
+import dev.trivet.cli.internal.buckets.BlobUpdateCommand;
+import dev.trivet.cli.internal.buckets.BucketCommand;
+import dev.trivet.cli.internal.buckets.BucketRmCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.objects.Manifests;
-import dev.trivet.proto.api.ListBucketsResponse;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
-import dev.trivet.proto.log.BucketRecord;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -52,7 +53,7 @@ public final class BlobCommand {
         BlobAddress address = BlobAddress.parse(place);
         client.blobs().forEachVersion(address.bucket(), address.key(), each -> print(output, each));
       } else if (place.isEmpty()) {
-        listBuckets(client, output);
+        BucketCommand.listBuckets(client, output);
       } else {
         listBlobs(client, output, BlobAddress.parse(place));
       }
@@ -75,28 +76,6 @@ public final class BlobCommand {
                         id,
                         version.getIsLatest() ? "latest" : "",
                         version.getKey())));
-  }
-
-  static void listBuckets(TrivetClient client, Output output) {
-    var buckets = client.blobs().buckets();
-    if (output.isJson()) {
-      output.message(ListBucketsResponse.newBuilder().addAllBuckets(buckets).build());
-      return;
-    }
-    if (output.isValue()) {
-      buckets.forEach(bucket -> output.line(bucket.getName()));
-      return;
-    }
-    Table table = new Table("BUCKET", "BLOBS", "BYTES", "CREATED", "OWNER");
-    for (BucketRecord bucket : buckets) {
-      table.row(
-          bucket.getName(),
-          bucket.getObjectCount(),
-          bucket.getSizeBytes(),
-          Instant.ofEpochMilli(bucket.getCreatedMillis()),
-          bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
-    }
-    table.print(output);
   }
 
   /** Streams the lines, because a bucket may have more blobs than fit in memory. */

@@ -1,5 +1,7 @@
 package dev.trivet.cli.blob;
 
+import dev.trivet.cli.internal.buckets.BlobAddress;
+import dev.trivet.cli.internal.transfer.FileUpload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
@@ -10,7 +12,6 @@ import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
-import dev.trivet.transfer.FileUpload;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.trivet.cli.blob;
 
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import dev.trivet.cli.internal.buckets.BlobAddress;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;

@@ -1,5 +1,7 @@
 package dev.trivet.cli.blob;
 
+import dev.trivet.cli.internal.buckets.BlobAddress;
+import dev.trivet.cli.internal.buckets.Details;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;

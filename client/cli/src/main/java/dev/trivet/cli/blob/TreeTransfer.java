@@ -3,6 +3,11 @@ package dev.trivet.cli.blob;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.cli.internal.buckets.BlobAddress;
+import dev.trivet.cli.internal.transfer.FileUpload;
+import dev.trivet.cli.internal.transfer.ObjectListing;
+import dev.trivet.cli.internal.transfer.SortedNames;
+import dev.trivet.cli.internal.transfer.Workers;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
@@ -14,10 +19,6 @@ import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.cli.TransferSummary;
-import dev.trivet.transfer.FileUpload;
-import dev.trivet.transfer.ObjectListing;
-import dev.trivet.transfer.SortedNames;
-import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -73,7 +74,8 @@ final class TreeTransfer {
   private final LocalTree tree;
   private final ProgressBar progress = ProgressBar.onTerminal();
 
-  @GuardedBy("this") private final TransferSummary.Builder summary = TransferSummary.newBuilder();
+  @GuardedBy("this")
+  private final TransferSummary.Builder summary = TransferSummary.newBuilder();
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {

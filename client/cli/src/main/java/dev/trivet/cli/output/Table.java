@@ -33,7 +33,7 @@ public final class Table {
   }
 
   /** Appends a column, with one cell for each row. */
-  void column(String title, List<String> cells) {
+  public void column(String title, List<String> cells) {
     rows.getFirst().add(title);
     for (int row = 1; row < rows.size(); row++) {
       rows.get(row).add(cells.get(row - 1));

@@ -1,9 +1,10 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.backup.FollowOptions;
-import dev.trivet.cli.backup.RepositoryOptions;
-import dev.trivet.cli.backup.RetentionOptions;
-import dev.trivet.cli.backup.ServiceCommand;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.RetentionOptions;
+import dev.trivet.cli.internal.backup.ServiceCommand;
+import dev.trivet.cli.internal.services.ServiceCommands;
+import dev.trivet.cli.internal.standby.FollowOptions;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
@@ -36,7 +37,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     this.kind = kind;
   }
 
-  abstract ServiceCommand command(ServiceCommand.Factory factory);
+  abstract ServiceCommand command(ServiceCommands factory);
 
   @Override
   public Integer call() {
@@ -45,7 +46,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       if (removes) {
         setup.remove();
       } else {
-        ServiceCommand command = command(new ServiceCommand.Factory(repo, accessKey, output));
+        ServiceCommand command = command(new ServiceCommands(repo, accessKey, output));
         setup.start(command.arguments(), command.files());
       }
     }
@@ -94,7 +95,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     }
 
     @Override
-    ServiceCommand command(ServiceCommand.Factory factory) {
+    ServiceCommand command(ServiceCommands factory) {
       return factory.backup(every, verifyEvery, keep);
     }
   }
@@ -115,7 +116,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     }
 
     @Override
-    ServiceCommand command(ServiceCommand.Factory factory) {
+    ServiceCommand command(ServiceCommands factory) {
       return factory.standby(follow);
     }
   }

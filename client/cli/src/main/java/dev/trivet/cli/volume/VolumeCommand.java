@@ -1,8 +1,8 @@
 package dev.trivet.cli.volume;
 
+import dev.trivet.cli.internal.output.ClaimColumn;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
-import dev.trivet.cli.output.ClaimColumn;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.Durabilities;

@@ -1,5 +1,6 @@
 package dev.trivet.csi.controller;
 
+import dev.trivet.csi.internal.claims.Resource;
 import dev.trivet.csi.kubernetes.ApiObject;
 import dev.trivet.csi.kubernetes.KubernetesApi;
 import dev.trivet.errors.ErrorCode;

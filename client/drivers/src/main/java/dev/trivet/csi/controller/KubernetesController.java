@@ -1,13 +1,16 @@
 package dev.trivet.csi.controller;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.csi.internal.claims.ClaimRecorder;
+import dev.trivet.csi.internal.claims.Reclaimer;
+import dev.trivet.csi.internal.claims.WorkQueue;
+import dev.trivet.csi.internal.pods.Fence;
 import dev.trivet.csi.kubernetes.KubernetesApi;
 import dev.trivet.csi.kubernetes.LeaderElection;
 import dev.trivet.csi.kubernetes.Reconciler;
 import dev.trivet.csi.kubernetes.Reconcilers;
 import dev.trivet.csi.pods.DeadMountRepair;
 import dev.trivet.csi.pods.Failover;
-import dev.trivet.csi.pods.Fence;
 import dev.trivet.csi.pods.Heartbeats;
 import dev.trivet.csi.services.ControllerService;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package dev.trivet.csi.pods;
 
+import dev.trivet.csi.internal.pods.Pod;
 import dev.trivet.csi.kubernetes.ApiObject;
 import dev.trivet.csi.kubernetes.KubernetesApi;
 import dev.trivet.plugin.DriverCore;

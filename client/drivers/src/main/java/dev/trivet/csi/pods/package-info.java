@@ -6,9 +6,9 @@
  * controller is deleted, and always by its UID, so a late or repeated request cannot hit its
  * replacement.
  *
- * <p>A pod never shares an exclusive volume with its replacement: {@link dev.trivet.csi.pods.Fence}
- * ends its session before a failover deletes it, and {@link dev.trivet.csi.pods.DeletedPods} covers
- * forced deletions by others.
+ * <p>A pod never shares an exclusive volume with its replacement: {@link
+ * dev.trivet.csi.internal.pods.Fence} ends its session before a failover deletes it, and {@link
+ * dev.trivet.csi.internal.pods.DeletedPods} covers forced deletions by others.
  */
 @NullMarked
 package dev.trivet.csi.pods;

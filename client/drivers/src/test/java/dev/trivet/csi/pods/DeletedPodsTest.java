@@ -2,6 +2,7 @@ package dev.trivet.csi.pods;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.trivet.csi.internal.pods.DeletedPods;
 import java.io.IOException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

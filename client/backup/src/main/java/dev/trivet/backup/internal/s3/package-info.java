@@ -1,0 +1,5 @@
+/** The S3 client of repositories and imports. */
+@NullMarked
+package dev.trivet.backup.internal.s3;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,203 @@
+package dev.trivet.cli.internal.buckets;
+
+import dev.trivet.backup.storage.S3Storage;
+import dev.trivet.cli.internal.s3import.BucketImport;
+import dev.trivet.cli.internal.s3import.ImportOptions;
+import dev.trivet.cli.internal.s3import.ImportReport;
+import dev.trivet.cli.internal.s3import.S3Source;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.Blobs;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.cli.ImportSummary;
+import dev.trivet.s3client.S3Endpoint;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "import",
+    description = "Copy buckets from another S3 server, with their versions and settings.",
+    footer = {
+      "The access key is the source's, which is only read. Repeat the command to resume it, or to",
+      "copy what has changed. The exit code is 1 if anything failed.",
+      "Example: trivet bucket import https://minio.example.com:9000 photos logs"
+    })
+final class BucketImportCommand implements Callable<Integer> {
+  private static final int FEATURE_LEVEL = 7;
+  private static final int MAX_PARALLEL = 32;
+  private static final long STATUS_SECONDS = 10;
+
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "URL",
+      description = "The source, as http[s]://HOST[:PORT].")
+  private String url = "";
+
+  @Parameters(index = "1..*", paramLabel = "BUCKET", description = "Its buckets. Default: all.")
+  private List<String> buckets = new ArrayList<>();
+
+  @Option(names = "--as", paramLabel = "NAME", description = "Import one bucket under this name.")
+  private String newName = "";
+
+  @Option(
+      names = "--source-cacert",
+      paramLabel = "FILE",
+      description = "Trust these CA certificates for the source instead of the system's.")
+  private @Nullable Path authorities;
+
+  @Option(
+      names = "--delete",
+      description = "Destroy imported versions that the source no longer has.")
+  private boolean deletes;
+
+  @Option(names = "--current-only", description = "Leave out old versions.")
+  private boolean onlyCurrent;
+
+  @Option(
+      names = "--quick",
+      description = "Compare only the listings, not the tags and locks of imported versions.")
+  private boolean isQuick;
+
+  @Option(
+      names = "--ignore-etags",
+      description = "Verify by reading twice, for a source whose ETags only look like MD5s.")
+  private boolean ignoresEtags;
+
+  @Option(
+      names = "--dry-run",
+      description = "Print which objects would change, and change nothing.")
+  private boolean isDryRun;
+
+  @Option(
+      names = "--parallel",
+      paramLabel = "N",
+      defaultValue = "8",
+      description = "Copy this many keys at a time, up to 32 (default: ${DEFAULT-VALUE}).")
+  private int parallel;
+
+  @Override
+  public Integer call() {
+    if (parallel < 1 || parallel > MAX_PARALLEL) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--parallel must be from 1 to " + MAX_PARALLEL + ", got " + parallel);
+    }
+    List<String> named =
+        buckets.stream()
+            .map(name -> BlobAddress.parseBucket(name.strip().replaceFirst("^s3://", "")))
+            .distinct()
+            .toList();
+    if (!newName.isEmpty() && named.size() != 1) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--as needs exactly one BUCKET");
+    }
+    try (S3Source source = new S3Source(endpoint(), authorities);
+        TrivetClient client = connection.connect()) {
+      int level = client.cluster().status().getFeatureLevel();
+      if (level < FEATURE_LEVEL) {
+        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
+            "an import needs feature level "
+                + FEATURE_LEVEL
+                + ", the cluster is at level "
+                + level);
+      }
+      List<String> all = named.isEmpty() ? source.buckets() : named;
+      if (all.isEmpty()) {
+        throw ErrorCode.SOURCE_UNUSABLE.exception(
+            "the source lists no buckets for this access key");
+      }
+      long failed = 0;
+      for (String bucket : all) {
+        ImportSummary done = importBucket(source, bucket, client.blobs());
+        output.show(() -> done, () -> List.of(done.getBucket()), () -> output.line(counts(done)));
+        printNotes(done);
+        failed += done.getFailed();
+      }
+      return failed == 0 ? 0 : 1;
+    }
+  }
+
+  private S3Storage.Endpoint endpoint() {
+    if (url.contains("@")) {
+      // The URL is not quoted, because it may hold a secret key.
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the URL cannot hold credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    }
+    if (!url.contains(":")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the source has the form http[s]://HOST[:PORT]: got '" + url + "'");
+    }
+    URI uri = URI.create(S3Endpoint.parse(url).toString());
+    S3KeyOptions.Key key = accessKey.key();
+    if (!key.region().matches("[A-Za-z0-9_-]+")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--region must be a name such as us-east-1, got '" + key.region() + "'");
+    }
+    return new S3Storage.Endpoint(uri, key.region(), key.id(), key.secret());
+  }
+
+  private ImportSummary importBucket(S3Source source, String bucket, Blobs blobs) {
+    try (ProgressBar progress = ProgressBar.onTerminal();
+        ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(
+                Thread.ofVirtual().name("import-status").factory())) {
+      Consumer<String> messages = text -> progress.print(() -> output.hint(text));
+      ImportReport report =
+          new ImportReport(newName.isEmpty() ? bucket : newName, messages, progress::counting);
+      var _ =
+          timer.scheduleWithFixedDelay(
+              () -> messages.accept(counts(report.summary()) + " so far"),
+              STATUS_SECONDS,
+              STATUS_SECONDS,
+              TimeUnit.SECONDS);
+      BucketImport.run(
+          source,
+          bucket,
+          blobs,
+          new ImportOptions(parallel, deletes, onlyCurrent, isQuick, ignoresEtags, isDryRun),
+          report);
+      return report.summary();
+    }
+  }
+
+  private String counts(ImportSummary summary) {
+    return "%s%s: %d copied (%s), %d unchanged, %d updated, %d deleted, %d failed"
+        .formatted(
+            isDryRun ? "dry run: " : "",
+            summary.getBucket(),
+            summary.getCopied(),
+            ProgressBar.size(summary.getCopiedBytes()),
+            summary.getUnchanged(),
+            summary.getUpdated(),
+            summary.getDeleted(),
+            summary.getFailed());
+  }
+
+  private void printNotes(ImportSummary done) {
+    if (output.isJson()) {
+      return;
+    }
+    done.getNotCarriedOverList().forEach(feature -> output.hint("  not carried over: " + feature));
+    if (done.getExtra() > 0) {
+      output.hint(
+          "  kept " + done.getExtra() + " that the source has deleted; --delete removes them");
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Parts of tables that several commands print. */
+@NullMarked
+package dev.trivet.cli.internal.output;
+
+import org.jspecify.annotations.NullMarked;

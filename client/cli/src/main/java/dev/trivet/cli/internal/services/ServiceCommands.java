@@ -1,0 +1,66 @@
+package dev.trivet.cli.internal.services;
+
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.internal.backup.Intervals;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.RetentionOptions;
+import dev.trivet.cli.internal.backup.ServiceCommand;
+import dev.trivet.cli.internal.backup.TerminalProgress;
+import dev.trivet.cli.internal.standby.FollowOptions;
+import dev.trivet.cli.internal.standby.FollowedBackups;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.proto.standby.internal.FollowerReport;
+import dev.trivet.proto.standby.internal.StandbyStatus;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Builds the command lines of a repository's services. It opens the repository first, so that a
+ * mistake shows at once and not in a service's log.
+ */
+public record ServiceCommands(RepositoryOptions repo, S3KeyOptions accessKey, Output output) {
+  /** Creates the repository if there is none. */
+  public ServiceCommand backup(String every, String verifyEvery, RetentionOptions keep) {
+    var _ = Intervals.schedule(every, verifyEvery, output);
+    List<String> words =
+        new ArrayList<>(
+            List.of("backup", "create", "--every=" + every, "--verify-every=" + verifyEvery));
+    words.addAll(keep.arguments());
+    ServiceCommand command = repo.forService(accessKey, words);
+    try (Storage storage = repo.storage(accessKey);
+        TerminalProgress progress = new TerminalProgress(output)) {
+      // The lock shows that the credentials may write and delete.
+      Repository.openOrCreate(storage, repo.options(progress)).lockShared().close();
+    }
+    if (keep.retention().keepsAll()) {
+      output.hint("warning: without a --keep option, no backup is ever removed");
+    }
+    return command;
+  }
+
+  public ServiceCommand standby(FollowOptions follow) {
+    FollowerReport times = follow.report(output);
+    List<String> words =
+        new ArrayList<>(
+            List.of(
+                "standby",
+                "follow",
+                "--every=" + times.getIntervalMillis() + "ms",
+                "--max-lag=" + times.getMaxLagMillis() + "ms"));
+    if (!follow.source().isEmpty()) {
+      words.add("--source-cluster=" + follow.source());
+    }
+    ServiceCommand command = repo.forService(accessKey, words);
+    try (Storage storage = repo.storage(accessKey);
+        TerminalProgress progress = new TerminalProgress(output)) {
+      var _ =
+          FollowedBackups.find(
+              Repository.open(storage, repo.options(progress)),
+              follow.source(),
+              StandbyStatus.getDefaultInstance());
+    }
+    return command;
+  }
+}
