@@ -1,6 +1,7 @@
 package dev.trivet.files.internal;
 
 import dev.trivet.client.internal.frames.FrameClient;
+import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.StoredFiles;
 import dev.trivet.files.internal.content.OpenFiles;
@@ -18,6 +19,7 @@ import dev.trivet.mount.cache.MetadataSource;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.journal.Journal;
 import dev.trivet.mount.journal.SyncCounts;
+import dev.trivet.mount.posix.ErrnoException;
 import java.time.Clock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +82,8 @@ public record MountState(
                 store.follower()::read,
                 journal::committedSequence,
                 sequence -> Futures.join(journal.whenCommitted(sequence)),
+                // This makes the kernel look the name up again.
+                inode -> new ErrnoException(Errno.ESTALE),
                 settings.cacheBytes());
     Changes changes = new Changes(cache, journal, settings.clock(), store, syncs);
     OpenFiles files = new OpenFiles(cache, changes, settings.budget());

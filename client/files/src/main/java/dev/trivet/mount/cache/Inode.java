@@ -56,6 +56,12 @@ public final class Inode extends Cached {
     this.directory = Modes.isDirectory(attributes) ? new Directory() : null;
   }
 
+  /** Whether every byte of a file is stored or reserved, and nothing beyond its end. */
+  public static boolean isDense(Attributes attributes) {
+    return attributes.getStoredBytes() == attributes.getSizeBytes()
+        && attributes.getReservedEnd() <= attributes.getSizeBytes();
+  }
+
   public long number() {
     return number;
   }

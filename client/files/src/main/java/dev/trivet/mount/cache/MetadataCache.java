@@ -1,9 +1,7 @@
 package dev.trivet.mount.cache;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
@@ -12,6 +10,7 @@ import dev.trivet.xattr.Xattrs;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,7 @@ public final class MetadataCache {
   private final Entries entries;
   private final FeedUpdates feed;
   private final Loader loader;
-  private final boolean isShared;
+  private final LongFunction<RuntimeException> whenGone;
 
   /** The running body may use what was right at this position of the feed, or later. */
   private long neededPosition;
@@ -46,7 +45,12 @@ public final class MetadataCache {
    * @param committedSequence the journal's last committed sequence number; must not block
    */
   public MetadataCache(MetadataSource source, LongSupplier committedSequence, long limitBytes) {
-    this(new SourceReads(source), committedSequence, sequence -> {}, limitBytes);
+    this(
+        new SourceReads(source),
+        committedSequence,
+        sequence -> {},
+        MetadataCache::gone,
+        limitBytes);
   }
 
   /**
@@ -54,18 +58,20 @@ public final class MetadataCache {
    *
    * @param reads completes and sends a request; returns when the feed is applied up to the response
    * @param awaitCommit waits until a journal entry is committed or rejected
+   * @param whenGone the error for an inode that no longer exists
    */
   public MetadataCache(
       Function<ReadSharedRequest.Builder, ReadSharedResponse> reads,
       LongSupplier committedSequence,
       LongConsumer awaitCommit,
+      LongFunction<RuntimeException> whenGone,
       long limitBytes) {
     this.committedSequence = committedSequence;
     this.awaitCommit = awaitCommit;
     this.entries = new Entries(limitBytes);
     this.feed = new FeedUpdates(entries);
     this.loader = new Loader(this, entries, feed, reads, committedSequence);
-    this.isShared = !(reads instanceof SourceReads);
+    this.whenGone = whenGone;
   }
 
   /**
@@ -116,7 +122,7 @@ public final class MetadataCache {
 
   /**
    * An inode, which may be one that was removed recently. If it is gone, the run fails with
-   * NO_ENTRY, or on a shared volume with ESTALE, which makes the kernel look its name up again.
+   * NO_ENTRY, or on a shared volume with the error that the constructor got.
    */
   public Inode inode(long number) {
     Inode inode = entries.inode(number);
@@ -124,7 +130,7 @@ public final class MetadataCache {
       throw missingInode(
           number,
           () -> {
-            throw isShared ? new ErrnoException(Errno.ESTALE) : gone(number);
+            throw whenGone.apply(number);
           });
     }
     return inode;
@@ -370,7 +376,7 @@ public final class MetadataCache {
     List<DirectoryName> names =
         inode.isRemoved() ? List.of() : inode.directory().listIfKnown(after, Loader.PAGE_NAMES);
     boolean lacksTypes =
-        isShared && names != null && names.stream().anyMatch(each -> each.mode() == 0);
+        feed.position() > 0 && names != null && names.stream().anyMatch(each -> each.mode() == 0);
     return lacksTypes ? null : names;
   }
 

@@ -1,6 +1,6 @@
 package dev.trivet.mount.posix;
 
-import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.kernel.Stat;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;
@@ -30,7 +30,7 @@ public final class FileTypes {
 
   /** Whether every byte of a file is stored or reserved, and nothing beyond its end. */
   public static boolean isDense(Attributes attributes) {
-    return OpenFile.isDense(attributes);
+    return Inode.isDense(attributes);
   }
 
   /** As {@link InodeRules#newInode}. */

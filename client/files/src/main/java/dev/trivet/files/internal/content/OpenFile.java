@@ -88,12 +88,6 @@ public final class OpenFile extends BufferedFile {
     }
   }
 
-  /** Whether every byte of a file is stored or reserved, and nothing beyond its end. */
-  public static boolean isDense(Attributes attributes) {
-    return attributes.getStoredBytes() == attributes.getSizeBytes()
-        && attributes.getReservedEnd() <= attributes.getSizeBytes();
-  }
-
   Proposals proposals() {
     return proposals;
   }
@@ -193,44 +187,25 @@ public final class OpenFile extends BufferedFile {
 
   /** Fills the target from its position to its limit, or to the end of the file. */
   public void read(long offset, ByteBuffer target) {
-    Content readable = cache.run(() -> readable(offset, target.remaining()));
-    if (readable.lacksAppends()) {
+    FilePart part = cache.run(() -> part(offset, target.remaining()));
+    if (part.lacksAppends()) {
       Futures.join(flush());
-      readable = cache.run(() -> readable(offset, target.remaining()));
+      part = cache.run(() -> part(offset, target.remaining()));
     }
-    FileBuffer.View view = readable.view();
-    int count = Math.clamp(readable.size() - offset, 0, target.remaining());
-    ByteBuffer part = target.slice(target.position(), count);
-    int stored = Math.clamp(view.storedEnd() - offset, 0, count);
-    if (stored > 0 && !view.covers(offset, offset + stored)) {
-      int read = store.cluster().read(number(), offset, part.limit(stored));
-      if (read < stored) {
-        count = Math.max(read, Math.clamp(readable.certainSize() - offset, 0, count));
-      }
-      part.limit(count);
-    }
-    view.layOver(part, offset);
-    target.position(target.position() + count);
+    part.read(store.cluster(), number(), offset, target);
   }
 
-  /**
-   * A part of the file at one moment.
-   *
-   * @param certainSize what is left of the size if another mount truncates the file meanwhile
-   */
-  private record Content(FileBuffer.View view, long size, long certainSize, boolean lacksAppends) {}
-
-  private Content readable(long offset, int length) {
+  private FilePart part(long offset, int length) {
     long storedSize = cache.inode(number()).attributes().getSizeBytes();
     if (isAppending && !isJournaled()) {
-      return new Content(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
+      return new FilePart(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
     }
     if (buffer.journaled.isEmpty()) {
       buffer.setStoredSize(storedSize);
     }
     long size = inode.visibleAttributes().getSizeBytes();
     boolean isCertain = !buffer.journaled.isEmpty() || changes.ownership().owns(number());
-    return new Content(
+    return new FilePart(
         buffer.view(offset, Math.clamp(size - offset, 0, length)),
         size,
         isCertain ? size : buffer.unjournaledEnd(),
@@ -454,7 +429,7 @@ public final class OpenFile extends BufferedFile {
     Futures.join(flush());
     Attributes known = cache.run(() -> cache.inode(number()).attributes());
     // Reporting holes as data is always allowed.
-    if (!changes.isExtended() || isDense(known)) {
+    if (!changes.isExtended() || Inode.isDense(known)) {
       return wantsHole ? known.getSizeBytes() : offset;
     }
     changes.awaitCommit(sequence());

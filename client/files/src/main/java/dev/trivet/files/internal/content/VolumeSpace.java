@@ -8,6 +8,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Ownership;
 import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.space.Allowance;
@@ -110,7 +111,7 @@ public final class VolumeSpace {
     boolean mayOverwrite =
         start < Math.max(stored.getSizeBytes(), stored.getReservedEnd())
             && stored.getStoredBytes() != 0;
-    if (mayOverwrite && !OpenFile.isDense(stored) && tryOnCluster(file, offset, data)) {
+    if (mayOverwrite && !Inode.isDense(stored) && tryOnCluster(file, offset, data)) {
       return length;
     }
     int count = (int) Math.min(length, length - maxGrowth(file, offset, length) + room);
@@ -151,7 +152,7 @@ public final class VolumeSpace {
   /** The most that writing a range can add to the volume's use. */
   private static long maxGrowth(OpenFile file, long offset, long length) {
     Attributes known = file.journaledAttributes();
-    return offset != OpenFile.APPEND && OpenFile.isDense(known)
+    return offset != OpenFile.APPEND && Inode.isDense(known)
         ? length - Math.clamp(known.getSizeBytes() - offset, 0, length)
         : length;
   }

@@ -1,0 +1,5 @@
+/** Tests of the metadata cache. */
+@NullMarked
+package dev.trivet.mount.cache;
+
+import org.jspecify.annotations.NullMarked;
