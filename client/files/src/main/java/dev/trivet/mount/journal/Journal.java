@@ -49,6 +49,9 @@ public final class Journal implements AutoCloseable {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Changes of delegated inodes wait this many linger times. A recall sends them at once. */
+  private static final int DELEGATED_LINGERS = 20;
+
   private record Waiter(long sequence, CompletableFuture<Void> future) {}
 
   private final long lingerNanos;
@@ -326,8 +329,11 @@ public final class Journal implements AutoCloseable {
   private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
-    if (!isReplicating() || promptSequence >= unsent.getFirst().sequence) {
+    if (promptSequence >= unsent.getFirst().sequence) {
       return lingerNanos - age;
+    }
+    if (!isReplicating()) {
+      return (unsent.getFirst().isDelegated() ? DELEGATED_LINGERS : 1) * lingerNanos - age;
     }
     return Math.max(
         lingerNanos - age,

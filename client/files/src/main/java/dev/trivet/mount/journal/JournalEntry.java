@@ -57,6 +57,10 @@ public final class JournalEntry {
     this.decision = decision;
   }
 
+  boolean isDelegated() {
+    return operations.getFirst().getIsDelegated();
+  }
+
   boolean isCancelled() {
     return decision != null && decision.isDone();
   }
