@@ -60,7 +60,10 @@ test_released_chart() {
     for n in 1 2 3; do lab load "$n" "$RELEASED_ARCHIVE"; done
   fi
   helm install trivet ./released -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
+  # That chart lacks the class that today's example names. The upgrade creates the real one.
+  kubectl create -f - <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "trivet-delegated"}, "provisioner": "csi.trivet.dev"}'
   start_web
+  kubectl delete storageclass/trivet-delegated
   connect_database
   fill_memory
   test_upgrade

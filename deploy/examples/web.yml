@@ -36,7 +36,8 @@ configs:
 volumes:
   files:
     driver: trivet
-    driver_opts: {sharing: delegated}
+    # nginx does not call fsync, so an upload is safe on return only with this durability.
+    driver_opts: {sharing: delegated, durability: close}
 
 networks:
   default:

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: site-copy}
 spec:
-  storageClassName: trivet
+  storageClassName: trivet-delegated
   accessModes: [ReadWriteOnce]
   resources: {requests: {storage: 2Gi}}
   dataSource: {kind: PersistentVolumeClaim, name: site}
