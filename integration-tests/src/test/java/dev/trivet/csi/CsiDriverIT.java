@@ -1,5 +1,6 @@
 package dev.trivet.csi;
 
+import dev.trivet.proto.log.Sharing;
 import static dev.trivet.csi.CsiClient.MIB;
 import static dev.trivet.csi.CsiClient.capability;
 import static dev.trivet.csi.CsiClient.size;
@@ -163,6 +164,17 @@ final class CsiDriverIT {
     csi.delete("once");
     csi.delete("once");
     assertThat(client.volumes().trash()).map(VolumeRecord::getName).containsOnlyOnce("once");
+  }
+
+  @Test
+  void aSharingModeAppliesOnlyToClaimsThatAreShared() {
+    csi.create(volume("delegated", MANY).putParameters("sharing", "delegated"));
+    csi.create(volume("database", ONCE).putParameters("sharing", "delegated"));
+
+    assertThat(client.volumes().get("delegated").getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
+    assertThat(client.volumes().get("database").getShared()).isFalse();
+    csi.delete("delegated");
+    csi.delete("database");
   }
 
   @Test

@@ -35,7 +35,7 @@ final class DelegatedVolume {
   static final long FILE = 2;
 
   final Store store = new MemoryDisk().open();
-  private final StateMachine machine = new StateMachine(store, _ -> true);
+  final StateMachine machine = new StateMachine(store, _ -> true);
   private long millis = 1_000_000;
   private long sequence;
 

@@ -1,5 +1,13 @@
 package dev.trivet.state;
 
+import dev.trivet.proto.journal.JournalOperations;
+import dev.trivet.proto.journal.JournalAppend;
+import dev.trivet.journal.OfflineReplay;
+import dev.trivet.journal.JournalHolder;
+import dev.trivet.journal.SegmentFiles;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.io.IOException;
 import static dev.trivet.state.DelegatedVolume.A;
 import static dev.trivet.state.DelegatedVolume.B;
 import static dev.trivet.state.DelegatedVolume.FILE;
@@ -183,6 +191,27 @@ final class DelegationFailuresTest {
 
     AppliedJournals applied = volume.query(AppliedJournals::in);
     assertThat(applied.unclosed()).hasSize(2).containsValue(ofA);
+  }
+
+  @Test
+  void aRecoveryReplaysTheJournalsOfAllMounts(@TempDir Path directory) throws IOException {
+    volume.own(B, ROOT);
+    try (SegmentFiles segments = SegmentFiles.open(directory, 1, () -> true)) {
+      JournalHolder holder = new JournalHolder(segments, AppliedJournals.following(volume.store));
+      holder.start();
+      holder.append(firstEntry(openJournal(A), append(FILE)));
+      holder.append(firstEntry(openJournal(B), "set_attributes { inode: 1 uid: 7 }"));
+
+      var _ = OfflineReplay.closeAll(volume.machine, volume.store.applied(), segments, "n1", _ -> true);
+    }
+
+    assertThat(volume.found(A, "inode: 2").getAttributes().getSizeBytes()).isOne();
+    assertThat(volume.found(B, "inode: 1").getAttributes().getUid()).isEqualTo(7);
+  }
+
+  private static JournalAppend firstEntry(JournalRecord journal, String operation) {
+    return JournalAppend.newBuilder().setVolumeId(journal.getVolumeId()).setSessionId(journal.getSessionId()).setEpoch(journal.getEpoch()).setFirst(1)
+        .addEntries(parse("operations { " + owned(operation) + " }", JournalOperations.class).toByteString()).build();
   }
 
   /** Its epoch is 0 if that is declined. */
