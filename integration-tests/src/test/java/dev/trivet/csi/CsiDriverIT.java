@@ -1,6 +1,5 @@
 package dev.trivet.csi;
 
-import dev.trivet.proto.log.Sharing;
 import static dev.trivet.csi.CsiClient.MIB;
 import static dev.trivet.csi.CsiClient.capability;
 import static dev.trivet.csi.CsiClient.size;
@@ -37,6 +36,7 @@ import dev.trivet.proto.csi.VolumeCapability.AccessMode.Mode;
 import dev.trivet.proto.csi.VolumeUsage;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import io.grpc.Status;
 import java.io.IOException;

@@ -1,13 +1,5 @@
 package dev.trivet.state;
 
-import dev.trivet.proto.journal.JournalOperations;
-import dev.trivet.proto.journal.JournalAppend;
-import dev.trivet.journal.OfflineReplay;
-import dev.trivet.journal.JournalHolder;
-import dev.trivet.journal.SegmentFiles;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.io.IOException;
 import static dev.trivet.state.DelegatedVolume.A;
 import static dev.trivet.state.DelegatedVolume.B;
 import static dev.trivet.state.DelegatedVolume.FILE;
@@ -18,12 +10,18 @@ import static dev.trivet.state.DelegatedVolume.giveBack;
 import static dev.trivet.state.DelegatedVolume.mutation;
 import static dev.trivet.state.DelegatedVolume.opening;
 import static dev.trivet.state.DelegatedVolume.owned;
+import static dev.trivet.state.DelegatedVolume.parse;
 import static dev.trivet.state.DelegatedVolume.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.journal.AppliedJournals;
+import dev.trivet.journal.JournalHolder;
+import dev.trivet.journal.OfflineReplay;
+import dev.trivet.journal.SegmentFiles;
+import dev.trivet.proto.journal.JournalAppend;
+import dev.trivet.proto.journal.JournalOperations;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
@@ -31,8 +29,11 @@ import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.store.Table;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -202,7 +203,8 @@ final class DelegationFailuresTest {
       holder.append(firstEntry(openJournal(A), append(FILE)));
       holder.append(firstEntry(openJournal(B), "set_attributes { inode: 1 uid: 7 }"));
 
-      var _ = OfflineReplay.closeAll(volume.machine, volume.store.applied(), segments, "n1", _ -> true);
+      var _ =
+          OfflineReplay.closeAll(volume.machine, volume.store.applied(), segments, "n1", _ -> true);
     }
 
     assertThat(volume.found(A, "inode: 2").getAttributes().getSizeBytes()).isOne();
@@ -210,8 +212,15 @@ final class DelegationFailuresTest {
   }
 
   private static JournalAppend firstEntry(JournalRecord journal, String operation) {
-    return JournalAppend.newBuilder().setVolumeId(journal.getVolumeId()).setSessionId(journal.getSessionId()).setEpoch(journal.getEpoch()).setFirst(1)
-        .addEntries(parse("operations { " + owned(operation) + " }", JournalOperations.class).toByteString()).build();
+    return JournalAppend.newBuilder()
+        .setVolumeId(journal.getVolumeId())
+        .setSessionId(journal.getSessionId())
+        .setEpoch(journal.getEpoch())
+        .setFirst(1)
+        .addEntries(
+            parse("operations { " + owned(operation) + " }", JournalOperations.class)
+                .toByteString())
+        .build();
   }
 
   /** Its epoch is 0 if that is declined. */

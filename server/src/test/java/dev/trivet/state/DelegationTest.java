@@ -15,6 +15,8 @@ import static dev.trivet.state.DelegatedVolume.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.RestoreJob;
+import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.log.MutateResult;
@@ -22,8 +24,10 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.Refusal;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.sharing.VolumeChange;
+import dev.trivet.state.entry.Counter;
 import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.sharing.DelegationTable;
 import dev.trivet.store.Table;
 import java.util.List;
@@ -228,6 +232,23 @@ final class DelegationTest {
     assertThat(volume.status(A).getIsDelegated()).isFalse();
     assertThat(volume.change(A, MAKE_DIRECTORY).getResults(0).getInodesList()).isEmpty();
     volume.change(A, owned(append(FILE)));
+  }
+
+  @Test
+  void aRestoredBackupHasTheModeButNoOwners() {
+    volume.own(A, FILE);
+    MemoryBackup backup = volume.query(MemoryBackup::new);
+    volume.accept(command("close_session { session_id: 1 }"));
+
+    RestoreJob job =
+        volume.accept(backup.begin(Section.Kind.VOLUME, "v", "copy").toBuilder()).getRestoreJob();
+    backup
+        .steps(job, volume.query(Counter.LOG_TIME::in), id -> id)
+        .forEach(step -> volume.accept(step.toBuilder()));
+
+    Sharing restored = volume.query(rows -> VolumeView.requireVolume(rows, "copy").getSharing());
+    assertThat(restored).isEqualTo(Sharing.SHARING_DELEGATED);
+    assertThat(RowCounts.count(volume.store, Table.DELEGATION)).isZero();
   }
 
   @Test
