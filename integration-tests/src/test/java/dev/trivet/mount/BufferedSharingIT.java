@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -144,6 +145,26 @@ final class BufferedSharingIT {
 
     assertThat(other.list()).isEmpty();
     assertThat(mount.channel.mutations()).hasSizeLessThan(count / 2);
+  }
+
+  @Test
+  void afterARecallTheCloseOfANewFileInThatDirectoryReturnsIt() {
+    // The other mount's changes keep this one from owning the directory.
+    other.put("other", new byte[1]);
+    AtomicLong count = new AtomicLong();
+
+    // A close leaves the return to the background while another return is running.
+    await()
+        .until(
+            () -> {
+              String name = "upload-" + count.incrementAndGet();
+              long file = mount.create(name, true);
+              mount.write(file, 0, new byte[] {7});
+              mount.flush(file);
+              boolean isReturned = !mount.owns(file);
+              assertThat(other.content(name)).containsExactly(7);
+              return isReturned;
+            });
   }
 
   /** Neither mount can own a file that the other has open. */

@@ -190,7 +190,11 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
         return openExisting(existing, node.getUid(), flags);
       }
       try {
-        return names.makeOpen(node, flags.writes());
+        Attributes made = names.makeOpen(node, flags.writes());
+        if (sharing != null) {
+          sharing.created(made.getInode(), node.getParent());
+        }
+        return made;
       } catch (TrivetException e) {
         if (e.code() != ErrorCode.ENTRY_EXISTS || flags.isExclusive() || sharing == null) {
           throw e;
@@ -363,7 +367,11 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public void flush(long inode, Consumer<CompletableFuture<Void>> await) {
-    files.flush(files.require(inode), await);
+    OpenFile file = files.require(inode);
+    files.flush(file, await);
+    if (sharing != null && file.isJournaled()) {
+      sharing.flushed(inode);
+    }
   }
 
   @Override

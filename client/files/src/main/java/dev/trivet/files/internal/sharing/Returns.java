@@ -2,6 +2,7 @@ package dev.trivet.files.internal.sharing;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
@@ -46,6 +47,7 @@ final class Returns {
   private final Ownership ownership;
   private final Acknowledger acknowledger;
   private final Grants grants;
+  private final NewFiles newFiles;
   private final Semaphore wakeUps = new Semaphore(0);
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -58,6 +60,7 @@ final class Returns {
     this.ownership = parts.ownership();
     this.acknowledger = acknowledger;
     this.grants = grants;
+    this.newFiles = new NewFiles(parts.cluster()::nanoTime);
     this.nextIdleNanos = parts.cluster().nanoTime();
     ownership.tick(nextIdleNanos);
   }
@@ -125,6 +128,7 @@ final class Returns {
   @GuardedBy("lock")
   private void returnRecalled(List<Long> recalled) {
     grants.contended(recalled);
+    newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
       // The return is in the journal already, or the response with the grant is still under way.
       changes.drain();
@@ -146,6 +150,27 @@ final class Returns {
     return idle;
   }
 
+  void created(long inode, long directory) {
+    if (!ownership.owns(directory) && ownership.owns(inode)) {
+      newFiles.created(inode, directory);
+    }
+  }
+
+  /** Commits the return of a file that was just flushed, if its recall is to be expected. */
+  void returnIfAwaited(long inode) {
+    if (ownership.ownsAll() || !newFiles.takeIfAwaited(inode) || !lock.tryLock()) {
+      return;
+    }
+    try {
+      if (!ownership.ownsAll()) {
+        appendReturn(ImmutableRangeSet.of(Ownership.rangeOf(inode)));
+      }
+    } finally {
+      lock.unlock();
+    }
+    changes.drain();
+  }
+
   /** Returns all delegations, including those whose grant is in the journal. */
   void returnAll() {
     lock.lock();
@@ -159,16 +184,20 @@ final class Returns {
 
   @GuardedBy("lock")
   private void giveUp(RangeSet<Long> inodes) {
-    if (inodes.isEmpty()) {
-      return;
+    if (!inodes.isEmpty()) {
+      appendReturn(inodes);
+      changes.drain();
     }
+  }
+
+  @GuardedBy("lock")
+  private void appendReturn(RangeSet<Long> inodes) {
     whilePaused(
         inodes::contains,
         () -> {
           publishLocks(inodes::contains);
           changes.returnInodes(inodes.asRanges());
         });
-    changes.drain();
   }
 
   /**

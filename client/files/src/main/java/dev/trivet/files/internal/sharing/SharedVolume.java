@@ -177,6 +177,16 @@ public final class SharedVolume {
     }
   }
 
+  /** A regular file was created and opened. */
+  public void created(long inode, long directory) {
+    returns.created(inode, directory);
+  }
+
+  /** A writable descriptor is being closed, and its data is in the journal. May block. */
+  public void flushed(long inode) {
+    returns.returnIfAwaited(inode);
+  }
+
   /**
    * Returns all delegations, so that no other mount needs this one while its process is replaced.
    */
