@@ -183,6 +183,32 @@ final class InstallerStepsIT {
     }
   }
 
+  @Test
+  void theWrapperUpgradesWithTheNewerOfTwoVersions() throws Exception {
+    try (SwarmSession _ = start("")) {
+      String output =
+          shell(
+              """
+          export XDG_CACHE_HOME=$PWD/cache PATH=${LAB%/*}/../../deploy/host:$PATH A=deployed
+          for version in 0.0.9 10.0.0; do
+            echo "echo $version" >image/trivet/entrypoint
+            echo "version=$version" >image/trivet/deploy/host/trivet
+            docker build -q -t trivet:$version image >&2
+          done
+          trivet swarm upgrade --no-finalize --image trivet:10.0.0
+          trivet --config file swarm upgrade --image=trivet:10.0.0
+          trivet swarm upgrade --image trivet:0.0.9
+          trivet swarm upgrade --image absent
+          trivet swarm install --image trivet:10.0.0
+          trivet
+          """);
+
+      assertThat(output.lines())
+          .containsExactly(
+              "10.0.0", "10.0.0", "deployed swarm", "deployed swarm", "deployed swarm", "deployed");
+    }
+  }
+
   /** Set LAB_NEW_ENGINE, and LAB_NEW_NODES to 1 or 2, for daemons with different image stores. */
   @Test
   void aCopiedImageHasOneNameOnBothDaemonsThatSurvivesPruningAllImages() throws Exception {
