@@ -6,6 +6,7 @@
 # Ports are published in host mode, bypassing the routing mesh, so containers, servers and mounts all use the same addresses.
 # Swarm configs and secrets are immutable: a new one needs a new name, and all services that use it restart at once.
 # Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
+# TRIVET_STACK_DATA_1 to _3 name directories on data disks instead of the volumes: docs/how-to/data-disk.md
 version: "3.8"
 
 x-node: &node
@@ -54,17 +55,17 @@ services:
   node-1:
     <<: *node
     environment: {<<: *environment, TRIVET_NAME: n1, TRIVET_HOST: "${TRIVET_STACK_HOST_1:?}"}
-    volumes: ["data-1:/var/lib/trivet"]
+    volumes: ["${TRIVET_STACK_DATA_1:-data-1}:/var/lib/trivet"]
     deploy: {<<: *deploy, placement: {max_replicas_per_node: 1, constraints: ["node.labels.trivet == 1"]}}
   node-2:
     <<: *node
     environment: {<<: *environment, TRIVET_NAME: n2, TRIVET_HOST: "${TRIVET_STACK_HOST_2:?}"}
-    volumes: ["data-2:/var/lib/trivet"]
+    volumes: ["${TRIVET_STACK_DATA_2:-data-2}:/var/lib/trivet"]
     deploy: {<<: *deploy, placement: {max_replicas_per_node: 1, constraints: ["node.labels.trivet == 2"]}}
   node-3:
     <<: *node
     environment: {<<: *environment, TRIVET_NAME: n3, TRIVET_HOST: "${TRIVET_STACK_HOST_3:?}"}
-    volumes: ["data-3:/var/lib/trivet"]
+    volumes: ["${TRIVET_STACK_DATA_3:-data-3}:/var/lib/trivet"]
     deploy: {<<: *deploy, placement: {max_replicas_per_node: 1, constraints: ["node.labels.trivet == 3"]}}
 
 configs:

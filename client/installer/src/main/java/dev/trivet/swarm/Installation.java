@@ -20,6 +20,7 @@ import dev.trivet.swarm.internal.Stacks;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.Users;
+import dev.trivet.swarm.internal.operations.DiskPlan;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import dev.trivet.swarm.pki.Pem;
 import dev.trivet.swarm.stack.StackFiles;
@@ -45,6 +46,7 @@ public final class Installation {
    * @param nodeMemoryBytes 0 for the default of the stack file
    * @param stackDirectory where to write the stack files; null for nowhere
    * @param wantsFirewall whether to close the public interfaces
+   * @param dataDisk the mount point of each server's data disk; empty for Docker volumes
    */
   public record Request(
       List<String> servers,
@@ -53,7 +55,28 @@ public final class Installation {
       List<String> certificateNames,
       long nodeMemoryBytes,
       @Nullable Path stackDirectory,
-      boolean wantsFirewall) {
+      boolean wantsFirewall,
+      String dataDisk) {
+    /** With the data in Docker volumes. */
+    public Request(
+        List<String> servers,
+        String image,
+        boolean isInsecure,
+        List<String> certificateNames,
+        long nodeMemoryBytes,
+        @Nullable Path stackDirectory,
+        boolean wantsFirewall) {
+      this(
+          servers,
+          image,
+          isInsecure,
+          certificateNames,
+          nodeMemoryBytes,
+          stackDirectory,
+          wantsFirewall,
+          "");
+    }
+
     /** Without a firewall. */
     public Request(
         List<String> servers,
@@ -108,15 +131,19 @@ public final class Installation {
       HelperTask.removeAbandoned(session);
     }
     Image image = servers.retainImage();
+    DiskPlan disks =
+        DiskPlan.check(session, before, servers.nodeServers(), image, request.dataDisk());
     // Before the swarm opens its first port.
     servers.protect(before, image, request.wantsFirewall());
     servers.warnAboutNetwork();
     new Drivers(session).useFixedTag(before, image);
     servers.apply();
+    disks.apply();
     boolean isNew = before.nodes().isEmpty();
     boolean isSecure = isNew ? !request.isInsecure() : before.hasTls();
     Map<String, String> variables = StackVariables.of(before, image, servers.hosts(), isSecure);
     variables.put(StackVariables.MTU, Integer.toString(servers.mtu()));
+    variables.putAll(disks.variables());
     if (isNew) {
       variables.put(StackVariables.CONFIG, stacks.configName());
       if (request.nodeMemoryBytes() > 0) {
@@ -265,6 +292,7 @@ public final class Installation {
                       number,
                       host,
                       image,
+                      before.labelledDirectory(number).orElse(null),
                       isSecure
                           ? new Secrets(session)
                               .using(

@@ -8,6 +8,8 @@ import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.DataDirectory;
+import dev.trivet.swarm.internal.DataDisk;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Drivers;
 import dev.trivet.swarm.internal.HelperTask;
@@ -24,6 +26,7 @@ import dev.trivet.swarm.pki.CertificateAuthority;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -140,9 +143,19 @@ public final class NodeAddition {
     CertificateAuthority.Issued issued =
         deployment.hasTls() ? credentials.authority(caKey).issue(names, Instant.now()) : null;
     Image image = new Preflight(session, Image.of(deployment.node(1))).prepare(server, deployment);
+    Optional<DataDisk> disk =
+        DataDirectory.of(deployment.node(1))
+            .map(
+                first ->
+                    new DataDisk(session, server, image, new DataDirectory(first.disk(), number)));
+    disk.ifPresent(DataDisk::requireUnused);
+    disk.ifPresent(DataDisk::create);
     if (server.node() == null) {
       new SwarmSetup(session).join(server);
     }
+    new SwarmSetup(session)
+        .labelData(
+            server, disk.map(own -> own.directory().path()).orElse(Deployment.volumeName(number)));
     Consumer<Service> certificate = _ -> {};
     if (issued != null) {
       Secrets secrets = new Secrets(session);
@@ -150,14 +163,28 @@ public final class NodeAddition {
       secrets.store(pair, () -> issued);
       certificate = secrets.using(pair);
     }
-    deploy(session, number, server.address(), image, certificate);
+    deploy(
+        session,
+        number,
+        server.address(),
+        image,
+        disk.map(DataDisk::directory).orElse(null),
+        certificate);
   }
 
-  /** Creates an added node's service. */
+  /** Creates an added node's service, with a Docker volume if the directory is null. */
   static void deploy(
-      SwarmSession session, int number, String host, Image image, Consumer<Service> certificate) {
+      SwarmSession session,
+      int number,
+      String host,
+      Image image,
+      @Nullable DataDirectory directory,
+      Consumer<Service> certificate) {
     Service service = serviceFor(number, host, Deployment.read(session.swarm()));
     service.setImage(image.name(), image.reference());
+    if (directory != null) {
+      DataDirectory.setSource(service, directory.path());
+    }
     certificate.accept(service);
     session
         .progress()
@@ -177,6 +204,10 @@ public final class NodeAddition {
     service.container().list("Mounts").stream()
         .filter(mount -> mount.text("Source").equals(Deployment.volumeName(1)))
         .forEach(mount -> mount.put("Source", Deployment.volumeName(number)));
+    if (DataDirectory.of(service).isPresent()) {
+      DataDirectory.setSource(service, Deployment.volumeName(number));
+    }
+    spec.child("Labels").remove(DataDirectory.MOVED_FROM_LABEL);
     service.setVariable("TRIVET_NAME", Deployment.memberName(number));
     service.setVariable("TRIVET_HOST", host);
     service.setVariable("TRIVET_INITIAL", ServerReplacement.initialMembers(firstHosts(deployment)));

@@ -6,8 +6,12 @@ import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.DataDirectory;
+import dev.trivet.swarm.internal.DataDisk;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.HelperTask;
+import dev.trivet.swarm.internal.HostScript;
+import dev.trivet.swarm.internal.Image;
 import dev.trivet.swarm.internal.RepositoryServices;
 import dev.trivet.swarm.internal.Secrets;
 import dev.trivet.swarm.internal.Server;
@@ -68,9 +72,37 @@ public final class Removal {
             progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
     removeStack(Deployment.STACK, daemons.values());
     if (deletesData) {
+      for (SwarmNode node : deployment.servers()) {
+        DataDirectory.of(node)
+            .filter(directory -> !tryDelete(directory, node, deployment))
+            .ifPresent(
+                directory ->
+                    remaining.add(
+                        "on %s: rm -r %s"
+                            .formatted(Server.of(node), HostScript.quote(directory.path()))));
+      }
       deleteData(deployment, daemons);
     }
     return remaining;
+  }
+
+  private boolean tryDelete(DataDirectory directory, SwarmNode node, Deployment deployment) {
+    if (!node.isUsable()) {
+      return false;
+    }
+    try {
+      Image image =
+          deployment
+              .numberOn(node)
+              .map(deployment::node)
+              .map(Image::of)
+              .orElseGet(() -> Image.resolve(session.manager(), ""));
+      new DataDisk(session, Server.of(node), image, directory).delete();
+      return true;
+    } catch (TrivetException e) {
+      progress.say("warning: " + e.getMessage());
+      return false;
+    }
   }
 
   private String cleanUpCommands(SwarmNode node) {

@@ -9,8 +9,11 @@ import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.internal.ClientConfiguration;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.DataDirectory;
+import dev.trivet.swarm.internal.DataDisk;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Drivers;
+import dev.trivet.swarm.internal.Fetches;
 import dev.trivet.swarm.internal.HelperTask;
 import dev.trivet.swarm.internal.HostPrograms;
 import dev.trivet.swarm.internal.Image;
@@ -32,8 +35,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,16 +55,9 @@ public final class ServerReplacement {
    * @param node its name, such as n2
    */
   public ServerReplacement(Session session, String node) {
-    Matcher name =
-        Pattern.compile("(?i)(?:n|(?:trivet_)?node-)?(" + Deployment.NUMBER + ")")
-            .matcher(node.strip());
-    if (!name.matches()) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "'" + node + "' is not a node; write its name, such as n2");
-    }
     this.session = session.internal();
     this.progress = this.session.progress();
-    this.number = Integer.parseInt(name.group(1));
+    this.number = Deployment.numberOf(node);
     this.member = Deployment.memberName(number);
   }
 
@@ -76,10 +70,7 @@ public final class ServerReplacement {
    */
   public String run(String serverName, @Nullable Path caKey) {
     Deployment deployment = Deployment.require(session);
-    if (!deployment.nodes().containsKey(number)) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "there is no node " + member + "; 'trivet swarm status' lists the nodes");
-    }
+    deployment.requireNode(number);
     HelperTask.removeAbandoned(session);
     Credentials credentials = Credentials.read(session, deployment);
     Server server =
@@ -106,6 +97,11 @@ public final class ServerReplacement {
       boolean isReachable =
           Members.find(status, number).filter(MemberStatus::getIsReachable).isPresent();
       if (isPlaced && !isWaiting && !isReachable) {
+        DataDirectory.of(deployment.node(number))
+            .ifPresent(
+                directory ->
+                    new DataDisk(session, server, Image.of(deployment.node(number)), directory)
+                        .create());
         // Its list of the other members is stale if they were replaced.
         reconfigure(deployment, server, hosts, null).run();
       } else if (!isPlaced) {
@@ -163,6 +159,10 @@ public final class ServerReplacement {
         new Preflight(session, Image.of(deployment.node(number)))
             .prepare(server, deployment.without(number));
 
+    Optional<DataDisk> disk =
+        DataDirectory.of(deployment.node(number))
+            .map(directory -> new DataDisk(session, server, image, directory));
+    disk.ifPresent(DataDisk::create);
     SwarmSetup setup = new SwarmSetup(session);
     for (SwarmNode old : deployment.labelled(number)) {
       if (old.isDown() || (server.node() == null && old.address().equals(server.address()))) {
@@ -179,6 +179,7 @@ public final class ServerReplacement {
         .update(
             Deployment.serviceName(number),
             service -> service.setImage(image.name(), image.reference()));
+    disk.ifPresent(DataDisk::label);
     // The label comes last: until then the swarm has no server on which to start the node.
     progress.change(
         "give " + member + " the address " + server.address(),
@@ -218,10 +219,12 @@ public final class ServerReplacement {
   /** Each round takes the next step that the status calls for, so an interrupted run continues. */
   private void addMember(Deployment deployment, ClusterConnection cluster, Nodes nodes) {
     Supplier<List<String>> running = nodes.watch(number);
+    Fetches fetches = new Fetches(List.of(number));
     progress.await(
         member + " has joined",
         () -> {
           ClusterStatusResponse status = cluster.status();
+          fetches.observe(status);
           try {
             if (Members.isWaiting(status, number)) {
               progress.change(
@@ -253,7 +256,8 @@ public final class ServerReplacement {
             }
             throw e;
           }
-        });
+        },
+        fetches::takeProgress);
     nodes.awaitRunning(number);
     nodes.awaitHealthy(List.of(number));
     nodes.awaitHealthyMembers(deployment.numbers());

@@ -8,16 +8,20 @@ import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.docker.Task;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Drivers;
 import dev.trivet.swarm.internal.Image;
 import dev.trivet.swarm.internal.Members;
+import dev.trivet.swarm.internal.Server;
+import dev.trivet.swarm.internal.ServerCheck;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -32,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param certificateExpiry of the node certificate that expires first; null without TLS
  * @param drivers the state of the volume driver, by server
  * @param problems empty if the deployment could lose a server now
+ * @param firewalls on, off, unknown or a problem, by server
  */
 public record StatusReport(
     List<Node> nodes,
@@ -39,17 +44,44 @@ public record StatusReport(
     int featureLevel,
     boolean hasAuthentication,
     @Nullable Instant certificateExpiry,
-    List<String> problems) {
+    List<String> problems,
+    Map<String, String> firewalls) {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
+
+  /** Without the state of the firewalls. */
+  public StatusReport(
+      List<Node> nodes,
+      Map<String, String> drivers,
+      int featureLevel,
+      boolean hasAuthentication,
+      @Nullable Instant certificateExpiry,
+      List<String> problems) {
+    this(nodes, drivers, featureLevel, hasAuthentication, certificateExpiry, problems, Map.of());
+  }
 
   /**
    * One node.
    *
    * @param task the state of its container
    * @param state leader, follower, learner, waiting, unreachable or unknown
+   * @param data its Docker volume, or its directory on a data disk
+   * @param encrypted whether that is on dm-crypt: yes, no or unknown
    */
   public record Node(
-      String name, String server, String address, String task, String state, String image) {}
+      String name,
+      String server,
+      String address,
+      String task,
+      String state,
+      String image,
+      String data,
+      String encrypted) {
+    /** Without the facts about its disk. */
+    public Node(
+        String name, String server, String address, String task, String state, String image) {
+      this(name, server, address, task, state, image, "", ServerCheck.UNKNOWN);
+    }
+  }
 
   public static StatusReport collect(Session opened) {
     SwarmSession session = opened.internal();
@@ -72,9 +104,30 @@ public record StatusReport(
       }
       problems.add("the cluster does not respond: " + e.getMessage());
     }
+    Map<String, String> firewalls = new LinkedHashMap<>();
+    Map<Integer, String> encrypted = new HashMap<>();
+    for (SwarmNode server : session.swarm().nodes()) {
+      ServerCheck check = ServerCheck.of(session, deployment, server);
+      // A lost server may have the name and the address of its replacement.
+      firewalls.merge(
+          Server.of(server).toString(),
+          check.firewall(),
+          (other, own) -> server.isDown() ? other : own);
+      deployment.numberOn(server).ifPresent(number -> encrypted.put(number, check.encryption()));
+    }
+    Map<String, String> checked = new LinkedHashMap<>(firewalls);
+    checked.keySet().retainAll(deployment.usableServers().stream().map(Server::toString).toList());
+    problems.addAll(ServerCheck.firewallProblems(checked));
     List<Node> nodes = new ArrayList<>();
     for (int number : deployment.numbers()) {
-      nodes.add(describe(session, deployment, status, number, problems));
+      nodes.add(
+          describe(
+              session,
+              deployment,
+              status,
+              number,
+              encrypted.getOrDefault(number, ServerCheck.UNKNOWN),
+              problems));
     }
     if (!deployment.nodes().values().stream()
         .map(Image::of)
@@ -99,7 +152,8 @@ public record StatusReport(
         status.getFeatureLevel(),
         hasAuthentication,
         expiry.orElse(null),
-        problems);
+        problems,
+        firewalls);
   }
 
   private static Node describe(
@@ -107,6 +161,7 @@ public record StatusReport(
       Deployment deployment,
       ClusterStatusResponse status,
       int number,
+      String encrypted,
       List<String> problems) {
     String name = Deployment.memberName(number);
     Service service = deployment.node(number);
@@ -115,11 +170,25 @@ public record StatusReport(
         session.swarm().tasks(service).stream().findFirst().map(Task::describe).orElse("none");
     if (servers.size() != 1) {
       problems.add("%d servers have the label trivet=%d".formatted(servers.size(), number));
+    } else if (servers.getFirst().state().equals("drain")) {
+      task = "server is drain";
+      problems.add(
+          "the server of %s is drained; 'trivet swarm maintenance end %s' brings it back"
+              .formatted(name, servers.getFirst().address()));
     } else if (!servers.getFirst().isUsable()) {
       task = "server is " + servers.getFirst().state();
       problems.add(
           "the server of %s is '%s'; if it is lost, run 'trivet swarm replace-server %s SERVER'"
               .formatted(name, servers.getFirst().state(), name));
+    } else if (service.json().has("Spec", "Labels", DataDirectory.MOVED_FROM_LABEL)) {
+      problems.add(
+          "the move of %s's data is unfinished; if it was interrupted, run 'trivet swarm move-data' again"
+              .formatted(name));
+    } else if (DataDirectory.isAwaitedBy(session.swarm().tasks(service))) {
+      task = "waiting for its disk";
+      problems.add(
+          "%1$s waits for %2$s; mount its disk, or if that is lost, mount a new one and run 'trivet swarm replace-server %1$s'"
+              .formatted(name, DataDirectory.sourceOf(service)));
     }
     String state =
         Members.isWaiting(status, number)
@@ -127,7 +196,14 @@ public record StatusReport(
             : Members.find(status, number).map(StatusReport::stateOf).orElse("unknown");
     String server = servers.isEmpty() ? "-" : servers.getFirst().hostname();
     return new Node(
-        name, server, deployment.host(number), task, state, Image.of(service).toString());
+        name,
+        server,
+        deployment.host(number),
+        task,
+        state,
+        Image.of(service).toString(),
+        DataDirectory.sourceOf(service),
+        encrypted);
   }
 
   private static String stateOf(MemberStatus member) {

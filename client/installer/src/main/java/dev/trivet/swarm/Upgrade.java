@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * {@code trivet swarm upgrade}: the nodes one at a time, then the drivers and the backup and
- * standby services, then the feature level. Only the image changes, so whatever the operator has
- * set on the services stays.
+ * standby services, then the servers' scripts and the feature level. Only the image changes, so
+ * whatever the operator has set on the services stays.
  */
 public final class Upgrade {
   private Upgrade() {}
@@ -65,7 +65,9 @@ public final class Upgrade {
                     .formatted(e.getMessage(), previous.reference()),
                 e);
       }
-      new HostPrograms(session, image).installWrapper();
+      HostPrograms programs = new HostPrograms(session, image);
+      programs.installWrapper();
+      programs.updateFirewalls(deployment.usableServers());
       if (finalizes) {
         nodes.awaitHealthy(deployment.numbers());
         progress.say("finalize the upgrade");

@@ -8,6 +8,7 @@ import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Server;
 import dev.trivet.swarm.stack.StackFiles;
@@ -46,6 +47,13 @@ final class NodeAdditionTest {
 
   @Test
   void aCopiedServiceIsWhatTheStackFileGivesThatNode() {
+    assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment)).isEqualTo(deployment.node(2));
+  }
+
+  @Test
+  void aCopiedServiceDoesNotUseTheFirstNodesDirectory() {
+    DataDirectory.setSource(deployment.node(1), "/mnt/data/trivet-n1");
+
     assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment)).isEqualTo(deployment.node(2));
   }
 

@@ -13,6 +13,8 @@ import picocli.CommandLine.Command;
       SwarmUpgradeCommand.class,
       RepositoryServiceCommand.Backup.class,
       RepositoryServiceCommand.Standby.class,
+      SwarmMaintenanceCommand.class,
+      SwarmMoveDataCommand.class,
       SwarmAddNodeCommand.class,
       SwarmReplaceCommand.class,
       SwarmRotateCommand.class,

@@ -8,6 +8,7 @@ import dev.trivet.localio.ContainerFiles;
 import dev.trivet.swarm.Installation;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,6 +52,12 @@ final class SwarmInstallCommand implements Callable<Integer> {
           "First close each server's public interfaces to all new connections but ssh, also those"
               + " to its other services. The rules survive a reboot, and servers that are added later get them too.")
   private boolean wantsFirewall;
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "The mount point of each server's data disk.")
+  private @Nullable String dataDisk;
 
   @Option(
       names = "--cert-name",
@@ -98,7 +105,8 @@ final class SwarmInstallCommand implements Callable<Integer> {
             SwarmOptions.words(certificateNames),
             memory,
             stackDirectory,
-            wantsFirewall);
+            wantsFirewall,
+            dataDisk == null ? "" : new DataDirectory(dataDisk, 1).disk());
     try (Session session = swarm.open(output, login, isDryRun)) {
       new Installation(session, StackFiles.shipped(), request)
           .run()

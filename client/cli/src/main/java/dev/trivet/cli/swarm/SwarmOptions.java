@@ -60,7 +60,8 @@ final class SwarmOptions {
       paramLabel = "SECONDS",
       converter = Seconds.Whole.class,
       defaultValue = "600",
-      description = "How long to wait for each step (default: ${DEFAULT-VALUE}).")
+      description =
+          "How long to wait for a step that makes no progress (default: ${DEFAULT-VALUE}).")
   private long waitSeconds;
 
   /** Progress goes to standard error. */

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "status",
-    description = "Print the state of the nodes, the volume drivers and the certificate.",
+    description = "Print the state of the nodes, disks, volume drivers, firewalls and certificate.",
     footer = {
       "",
       "Exits with 7 if there is a problem. -o value prints healthy or unhealthy.",
@@ -42,7 +42,8 @@ final class SwarmStatusCommand implements Callable<Integer> {
   }
 
   private void print(StatusReport report) {
-    Table nodes = new Table("NODE", "SERVER", "ADDRESS", "STATE", "TASK", "IMAGE");
+    Table nodes =
+        new Table("NODE", "SERVER", "ADDRESS", "STATE", "TASK", "IMAGE", "DATA", "ENCRYPTED");
     report
         .nodes()
         .forEach(
@@ -53,12 +54,18 @@ final class SwarmStatusCommand implements Callable<Integer> {
                     node.address(),
                     node.state(),
                     node.task(),
-                    node.image()));
+                    node.image(),
+                    node.data(),
+                    node.encrypted()));
     nodes.print(output);
     output.line("");
     Table drivers = new Table("SERVER", "VOLUME DRIVER");
     report.drivers().forEach((server, state) -> drivers.row(server, state));
     drivers.print(output);
+    output.line("");
+    Table firewalls = new Table("SERVER", "FIREWALL");
+    report.firewalls().forEach((server, state) -> firewalls.row(server, state));
+    firewalls.print(output);
     output.line("");
     output.line(
         report.certificateExpiry() == null
@@ -76,6 +83,7 @@ final class SwarmStatusCommand implements Callable<Integer> {
         Json.object()
             .put("nodes", report.nodes().stream().map(SwarmStatusCommand::json).toList())
             .put("drivers", report.drivers())
+            .put("firewalls", report.firewalls())
             .put("feature_level", report.featureLevel())
             .put("authentication", report.hasAuthentication())
             .put("problems", report.problems());
@@ -91,6 +99,8 @@ final class SwarmStatusCommand implements Callable<Integer> {
         .put("address", node.address())
         .put("state", node.state())
         .put("task", node.task())
-        .put("image", node.image());
+        .put("image", node.image())
+        .put("data", node.data())
+        .put("encrypted", node.encrypted());
   }
 }

@@ -8,8 +8,11 @@ import dev.trivet.swarm.docker.SwarmNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -165,6 +168,39 @@ public record Deployment(
     return servers.stream()
         .filter(server -> server.label(LABEL).equals(Integer.toString(number)))
         .toList();
+  }
+
+  /**
+   * The node's directory according to its server, which keeps the label when the service is
+   * removed.
+   */
+  public Optional<DataDirectory> labelledDirectory(int number) {
+    return labelled(number).stream().findFirst().flatMap(DataDirectory::of);
+  }
+
+  /** The node that is pinned to this server. */
+  public Optional<Integer> numberOn(SwarmNode server) {
+    return numbers().stream()
+        .filter(number -> server.label(LABEL).equals(number.toString()))
+        .findFirst();
+  }
+
+  /** Parses a node's name, such as n2, or its service's. */
+  public static int numberOf(String node) {
+    Matcher name =
+        Pattern.compile("(?i)(?:n|(?:trivet_)?node-)?(" + NUMBER + ")").matcher(node.strip());
+    if (!name.matches()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "'" + node + "' is not a node; write its name, such as n2");
+    }
+    return Integer.parseInt(name.group(1));
+  }
+
+  public void requireNode(int number) {
+    if (!nodes.containsKey(number)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "there is no node " + memberName(number) + "; 'trivet swarm status' lists the nodes");
+    }
   }
 
   /** The servers on which the swarm starts tasks. */

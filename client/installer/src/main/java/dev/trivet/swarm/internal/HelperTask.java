@@ -6,6 +6,7 @@ import dev.trivet.swarm.docker.Task;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -58,22 +59,35 @@ public final class HelperTask implements AutoCloseable {
     }
   }
 
-  /** Waits until the task meets the condition or has ended. */
+  /** Waits until the task meets the condition or has ended, or the swarm has given up on it. */
   public Task await(String goal, Predicate<Task> condition) {
+    return await(goal, condition, _ -> false);
+  }
+
+  private Task await(String goal, Predicate<Task> condition, Predicate<Task> extendsTimeout) {
+    AtomicBoolean hasAdvanced = new AtomicBoolean();
     session
         .progress()
         .await(
             goal,
             () -> {
               List<Task> tasks = session.swarm().tasks(service);
-              return tasks.stream().anyMatch(condition.or(Task::hasEnded))
+              hasAdvanced.set(tasks.stream().anyMatch(extendsTimeout));
+              return tasks.stream()
+                      .anyMatch(condition.or(Task::hasEnded).or(task -> !task.isWanted()))
                   ? List.of()
                   : List.of(
                       service.name()
                           + " is "
                           + (tasks.isEmpty() ? "new" : tasks.getFirst().describe()));
-            });
+            },
+            () -> hasAdvanced.getAndSet(false));
     return session.swarm().tasks(service).getFirst();
+  }
+
+  /** The timeout does not apply while the task runs. */
+  Task awaitEnd(String goal) {
+    return await(goal, Task::hasEnded, Task::isRunning);
   }
 
   @Override

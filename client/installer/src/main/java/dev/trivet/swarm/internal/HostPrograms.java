@@ -92,17 +92,7 @@ public final class HostPrograms {
             .filter(SwarmSession::isAddress)
             .distinct()
             .collect(Collectors.joining(" "));
-    // The server's own iptables must write the rules, because it also does so at boot.
-    HostScript script =
-        new HostScript(
-            PRELUDE
-                + """
-        copy trivet-firewall /host/usr/local/sbin
-        $b chroot /host /usr/local/sbin/trivet-firewall install %s
-        """
-                    .formatted(addresses),
-            Map.of("/host", "/"),
-            List.of("CAP_NET_ADMIN"));
+    HostScript script = firewallScript("", "install " + addresses);
     Steps progress = session.progress();
     for (Server server : servers) {
       progress.change(
@@ -120,5 +110,49 @@ public final class HostPrograms {
                     "warning: the firewall of "
                         + other
                         + " was not set up or updated; run 'trivet swarm install' once it is ready"));
+  }
+
+  /**
+   * Updates the firewall on each server that has it. The old rules stay after a failure, so that is
+   * a warning.
+   */
+  public void updateFirewalls(List<Server> servers) {
+    HostScript script =
+        firewallScript(
+            """
+        [ -e /host/etc/trivet/firewall.state ] || exit 0
+        watches /opt/trivet/deploy/host || exit 0
+        """,
+            "update");
+    for (Server server : servers) {
+      try {
+        script
+            .run(session, server, image)
+            .forEach(line -> session.progress().say("firewall of " + server + ": " + line));
+      } catch (TrivetException e) {
+        session.progress().say("warning: cannot update the firewall: " + e.getMessage());
+      }
+    }
+  }
+
+  /**
+   * The server's own iptables must write the rules, because it also does so at boot. A script
+   * without the watcher never replaces one with it, whose unit would then fail.
+   */
+  private static HostScript firewallScript(String preconditions, String arguments) {
+    return new HostScript(
+        PRELUDE
+            + """
+        watches() { $b grep -qs 'trivet-firewall watch' $1/trivet-firewall; }
+        %s
+        if watches /opt/trivet/deploy/host || ! watches /host/usr/local/sbin; then
+          copy trivet-firewall /host/usr/local/sbin
+        fi
+        $b chroot /host /usr/local/sbin/trivet-firewall %s
+        """
+                .formatted(preconditions, arguments),
+        Map.of("/host", "/"),
+        List.of("CAP_NET_ADMIN"),
+        /* callsSystemd= */ true);
   }
 }

@@ -8,23 +8,31 @@ import dev.trivet.swarm.docker.Task;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * A busybox script that runs in a server's network namespace, in a container of Trivet's image that
  * is removed afterwards.
  *
- * @param mounts the server's directory for each path in the container
+ * @param mounts the server's directory or local volume for each path in the container
  * @param capabilities besides Docker's default ones
+ * @param callsSystemd whether to run in the server's PID namespace and without AppArmor, which the
+ *     swarm cannot do
  */
-record HostScript(String text, Map<String, String> mounts, List<String> capabilities) {
+public record HostScript(
+    String text, Map<String, String> mounts, List<String> capabilities, boolean callsSystemd) {
   private static final int MAX_LINES = 10_000;
+
+  HostScript(String text, Map<String, String> mounts, List<String> capabilities) {
+    this(text, mounts, capabilities, false);
+  }
 
   /**
    * Runs the script through the swarm if that saves an ssh connection, and returns its output.
    *
    * @throws TrivetException DOCKER_FAILED if the script fails or the server lacks the image
    */
-  List<String> run(SwarmSession session, Server server, Image image) {
+  public List<String> run(SwarmSession session, Server server, Image image) {
     Optional<List<String>> output =
         session.isDirect(server) ? Optional.empty() : throughSwarm(session, server, image);
     return output.orElseGet(() -> direct(session.daemonOf(server), image));
@@ -44,6 +52,12 @@ record HostScript(String text, Map<String, String> mounts, List<String> capabili
         .put("CapAdd", capabilities)
         .put("Tmpfs", Map.of("/var/lib/trivet", ""))
         .put("LogConfig", Map.of("Type", "json-file"));
+    if (callsSystemd) {
+      request
+          .child("HostConfig")
+          .put("PidMode", "host")
+          .put("SecurityOpt", List.of("apparmor=unconfined"));
+    }
     String container = "/containers/" + daemon.post("/containers/create", request).text("Id");
     try {
       daemon.require("POST", container + "/start", null);
@@ -60,6 +74,15 @@ record HostScript(String text, Map<String, String> mounts, List<String> capabili
 
   /** Through the swarm. Empty if the server does not have the image and cannot pull it. */
   Optional<List<String>> throughSwarm(SwarmSession session, Server server, Image image) {
+    return throughSwarm(
+        session,
+        server,
+        image,
+        helper -> helper.await("a script has run on " + server, Task::hasEnded));
+  }
+
+  private Optional<List<String>> throughSwarm(
+      SwarmSession session, Server server, Image image, Function<HelperTask, Task> awaitEnd) {
     try (HelperTask helper =
         new HelperTask(
             session,
@@ -71,7 +94,7 @@ record HostScript(String text, Map<String, String> mounts, List<String> capabili
                     .child("ContainerSpec")
                     .put("Mounts", binds())
                     .put("CapabilityAdd", capabilities))) {
-      Task task = helper.await("a script has run on " + server, Task::hasEnded);
+      Task task = awaitEnd.apply(helper);
       if (task.describe().contains("No such image")) {
         return Optional.empty();
       }
@@ -84,9 +107,32 @@ record HostScript(String text, Map<String, String> mounts, List<String> capabili
     }
   }
 
+  /**
+   * Runs the script through the swarm, for as long as it takes.
+   *
+   * @param goal completes "wait until ..."
+   */
+  List<String> runWithoutTimeout(SwarmSession session, Server server, Image image, String goal) {
+    return throughSwarm(session, server, image, helper -> helper.awaitEnd(goal))
+        .orElseThrow(() -> failure(server, "it does not have the image " + image, List.of()));
+  }
+
+  /** Makes one shell word of any text. */
+  public static String quote(String text) {
+    return "'" + text.replace("'", "'\\''") + "'";
+  }
+
   private List<Map<String, String>> binds() {
     return mounts.entrySet().stream()
-        .map(mount -> Map.of("Type", "bind", "Source", mount.getValue(), "Target", mount.getKey()))
+        .map(
+            mount ->
+                Map.of(
+                    "Type",
+                    mount.getValue().startsWith("/") ? "bind" : "volume",
+                    "Source",
+                    mount.getValue(),
+                    "Target",
+                    mount.getKey()))
         .toList();
   }
 

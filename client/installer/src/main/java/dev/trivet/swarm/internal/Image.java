@@ -135,7 +135,7 @@ public record Image(String name, String reference) {
   }
 
   /** A name under which the daemon has this image. */
-  Optional<String> nameOn(Daemon daemon) {
+  public Optional<String> nameOn(Daemon daemon) {
     return Stream.of(reference, byFixedTag().reference, reference.replace(REPOSITORY + ":", ""))
         .distinct()
         .filter(daemon::hasImage)

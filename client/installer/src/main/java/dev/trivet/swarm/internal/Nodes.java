@@ -66,6 +66,7 @@ public final class Nodes {
   /** Waits until these nodes hold everything that is committed now. */
   public void awaitHealthy(List<Integer> numbers) {
     long[] index = {0};
+    Fetches fetches = new Fetches(numbers);
     String names = numbers.stream().map(Deployment::memberName).collect(Collectors.joining(", "));
     session
         .progress()
@@ -74,8 +75,10 @@ public final class Nodes {
             () -> {
               ClusterStatusResponse status = cluster.status();
               index[0] = index[0] == 0 ? status.getCommittedIndex() : index[0];
+              fetches.observe(status);
               return Members.problems(status, numbers, index[0]);
-            });
+            },
+            fetches::takeProgress);
   }
 
   /** Like {@link #awaitHealthy}, for those of the nodes that are members of the cluster. */

@@ -156,6 +156,10 @@ public final class ServerPlan {
     }
   }
 
+  public List<Server> nodeServers() {
+    return nodeServers;
+  }
+
   /** The addresses of the three nodes. */
   public List<String> hosts() {
     return nodeServers.stream().map(Server::address).toList();

@@ -7,6 +7,7 @@ import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -56,11 +57,21 @@ public final class Steps {
    * @throws TrivetException CHECK_FAILED after the timeout
    */
   public void await(String goal, Supplier<List<String>> obstacles) {
+    await(goal, obstacles, () -> false);
+  }
+
+  /**
+   * Like {@link #await(String, Supplier)}, but the timeout starts again whenever the work has
+   * advanced.
+   */
+  public void await(String goal, Supplier<List<String>> obstacles, BooleanSupplier hasAdvanced) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     Deadline quiet = Deadline.after(QUIET_SECONDS, TimeUnit.SECONDS);
     long pause = FIRST_POLL_MILLIS;
     for (List<String> found = poll(obstacles); !found.isEmpty(); found = poll(obstacles)) {
-      if (deadline.isExpired()) {
+      if (hasAdvanced.getAsBoolean()) {
+        deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      } else if (deadline.isExpired()) {
         throw ErrorCode.CHECK_FAILED.exception(
             "waited %d s until %s, but %s"
                 .formatted(timeout.toSeconds(), goal, String.join("; ", found)));

@@ -161,7 +161,7 @@ public final class SwarmSession implements AutoCloseable {
   }
 
   /** Whether the server's daemon is known to be reachable, without trying ssh. */
-  boolean isDirect(Server server) {
+  public boolean isDirect(Server server) {
     return server.node() == null
         || isManager(server)
         || named(server).isPresent()

@@ -128,8 +128,28 @@ public final class SwarmSetup {
                     .updateNode(
                         node.id(),
                         spec ->
-                            List.of(Deployment.LABEL, Deployment.ADDRESS_LABEL)
+                            List.of(Deployment.LABEL, Deployment.ADDRESS_LABEL, DataDirectory.LABEL)
                                 .forEach(spec.child("Labels")::remove)));
+  }
+
+  /** Records where the server's node has its data. A volume needs no label. */
+  public void labelData(Server server, String source) {
+    session
+        .progress()
+        .change(
+            "record that the data of %s is in %s".formatted(server, source),
+            () ->
+                session
+                    .swarm()
+                    .updateNode(
+                        nodeOf(server).id(),
+                        spec -> {
+                          if (source.startsWith("/")) {
+                            spec.child("Labels").put(DataDirectory.LABEL, source);
+                          } else {
+                            spec.child("Labels").remove(DataDirectory.LABEL);
+                          }
+                        }));
   }
 
   /** A shorter heartbeat stays as it is. */

@@ -1,0 +1,76 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.internal.operations.Maintenance;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "maintenance",
+    description = "Take a server out of service for a reboot or repair, and bring it back.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {SwarmMaintenanceCommand.Start.class, SwarmMaintenanceCommand.End.class})
+final class SwarmMaintenanceCommand {
+  private static final String SERVER = "The server's address, or its host name in the swarm.";
+
+  @Command(
+      name = "start",
+      description = "Check that a server may go down, and move leadership and services away.",
+      footer = {
+        "",
+        "Exits with 7 if the other servers cannot do without it.",
+        "Example: trivet swarm maintenance start 10.0.0.2"
+      })
+  static final class Start implements Callable<Integer> {
+    @Parameters(paramLabel = "SERVER", description = SERVER)
+    private String server = "";
+
+    @Option(names = "--dry-run", description = "Only check, and move nothing.")
+    private boolean isDryRun;
+
+    @Mixin private final SwarmOptions swarm = new SwarmOptions();
+    @Mixin private final LoginOptions login = new LoginOptions();
+    @Mixin private final Output output = new Output();
+
+    @Override
+    public Integer call() {
+      try (Session session = swarm.open(output, login, isDryRun)) {
+        Maintenance maintenance = new Maintenance(session.internal(), server);
+        maintenance.start();
+        output.done(
+            isDryRun
+                ? "dry run: the other servers can do without " + maintenance.server()
+                : maintenance.server() + " may go down now");
+        return 0;
+      }
+    }
+  }
+
+  @Command(
+      name = "end",
+      description = "Bring a server back, and wait until the cluster is healthy.",
+      footer = "Example: trivet swarm maintenance end 10.0.0.2")
+  static final class End implements Callable<Integer> {
+    @Parameters(paramLabel = "SERVER", description = SERVER)
+    private String server = "";
+
+    @Mixin private final SwarmOptions swarm = new SwarmOptions();
+    @Mixin private final LoginOptions login = new LoginOptions();
+    @Mixin private final Output output = new Output();
+
+    @Override
+    public Integer call() {
+      try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+        Maintenance maintenance = new Maintenance(session.internal(), server);
+        maintenance.end();
+        output.done(maintenance.server() + " is back, and the cluster is healthy");
+        return 0;
+      }
+    }
+  }
+}
