@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.AppliedListener;
@@ -74,6 +75,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final Set<ExtentId> inFlight = ConcurrentHashMap.newKeySet();
   private final Map<ExtentId, Pause> pauses = new ConcurrentHashMap<>();
   private final Set<ExtentId> lost = ConcurrentHashMap.newKeySet();
+  private final Outage outage = new Outage();
   private final AtomicLong fetched = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final ExecutorService copyThreads =
@@ -257,6 +259,10 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     long nanos = nanoClock.getAsLong();
     maybeCompareNext(held, nanos);
     pauses.values().removeIf(pause -> nanos - pause.untilNanos > PAUSE_MEMORY_NANOS);
+    if (pauses.isEmpty() && outage.ended()) {
+      LOG.info(
+          getMarker("MissingFetcher.fetching-again"), "fetches of missing extents no longer fail");
+    }
     ExtentId after = null;
     List<ExtentId> page;
     // If a snapshot is installed meanwhile, reconcile before the rest of a long table.
@@ -331,12 +337,16 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
       forget(id);
     } catch (TrivetException e) {
       if (!isClosing) {
-        LOG.info(
-            getMarker("MissingFetcher.extent-is-still-missing"),
-            "extent {} is still missing: {}",
-            id,
-            e.getMessage());
-        pause(id, e.code() == ErrorCode.DATA_CORRUPT ? HOPELESS_PAUSE_NANOS : 0);
+        boolean isDamaged = e.code() == ErrorCode.DATA_CORRUPT;
+        pause(id, isDamaged ? HOPELESS_PAUSE_NANOS : 0);
+        // Damage concerns one extent, so each is named.
+        if (isDamaged || outage.failed(e.code())) {
+          LOG.info(
+              getMarker("MissingFetcher.extent-is-still-missing"),
+              "extent {} is still missing: {}",
+              id,
+              e.getMessage());
+        }
       }
     } catch (RuntimeException e) {
       // The thread's last-resort handler.

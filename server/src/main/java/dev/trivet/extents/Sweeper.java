@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.replicate.CommandLog;
@@ -88,6 +89,7 @@ public final class Sweeper implements AutoCloseable {
   private final CommandLog log;
   private final InstantSource clock;
   private final Function<List<ExtentId>, Set<ExtentId>> heldElsewhere;
+  private final Outage outage = new Outage();
   private final AtomicLong unlinked = new AtomicLong();
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -164,10 +166,12 @@ public final class Sweeper implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.info(
-          getMarker("Sweeper.no-read-barrier-so-that-orphans-stay-for-now"),
-          "no read barrier, so that orphans stay for now: {}",
-          e.toString());
+      if (outage.failed("no read barrier")) {
+        LOG.info(
+            getMarker("Sweeper.no-read-barrier-so-that-orphans-stay-for-now"),
+            "no read barrier, so that orphans stay for now: {}",
+            e.toString());
+      }
     } catch (RuntimeException e) {
       // Keep the schedule alive; the next round retries.
       LOG.warn(
@@ -250,6 +254,9 @@ public final class Sweeper implements AutoCloseable {
       return;
     }
     var _ = log.readBarrier().get(BARRIER_SECONDS, TimeUnit.SECONDS);
+    if (outage.ended()) {
+      LOG.info(getMarker("Sweeper.sweeping-again"), "orphans can be removed again");
+    }
     try (ReadView view = store.view()) {
       orphans.removeIf(orphan -> ObjectQueries.extent(view, orphan.id()) != null);
     }

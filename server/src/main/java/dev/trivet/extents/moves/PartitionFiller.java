@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.ExtentCopier;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;
@@ -64,6 +65,7 @@ final class PartitionFiller {
   private final ExtentCopier copier;
   private final Bandwidth bandwidth = new Bandwidth(System.nanoTime());
   private final AtomicLong receivedBytes = new AtomicLong();
+  private final Outage outage = new Outage();
   private final Map<Integer, Fill> fills = new TreeMap<>();
 
   /** Extents that every member was asked for in vain. They do not hold up a move. */
@@ -157,6 +159,11 @@ final class PartitionFiller {
             partition;
       }
     }
+    // Only a move whose last pass failed has a longer backoff.
+    if (fills.values().stream().allMatch(fill -> fill.backoffNanos == FIRST_BACKOFF_NANOS)
+        && outage.ended()) {
+      LOG.info(getMarker("PartitionFiller.copying-again"), "copies of partitions no longer fail");
+    }
     return fills.values().stream()
         .filter(
             fill ->
@@ -228,7 +235,7 @@ final class PartitionFiller {
       stall.set(null);
     } catch (RuntimeException e) {
       fill.failure = e;
-      ErrorCode code = e instanceof TrivetException known ? known.code() : ErrorCode.INTERNAL;
+      ErrorCode code = codeOf(e);
       // Before the fence there is no retry, which alone shows that an error lasts.
       if (code == ErrorCode.NO_SPACE || (fill.partition.isFenced() && isWanted(id))) {
         long now = nanoClock.getAsLong();
@@ -253,13 +260,17 @@ final class PartitionFiller {
       var _ =
           log.propose(fill.partition.finishMove(placement.network().self().id()))
               .get(PROPOSAL_SECONDS, TimeUnit.SECONDS);
-    } else if (failure != null) {
+    } else if (failure != null && outage.failed(codeOf(failure))) {
       LOG.info(
           getMarker("PartitionFiller.incomplete"),
           "failed to copy all of partition {}, and will retry: {}",
           fill.partition.number(),
           failure.toString());
     }
+  }
+
+  private static ErrorCode codeOf(RuntimeException failure) {
+    return failure instanceof TrivetException known ? known.code() : ErrorCode.INTERNAL;
   }
 
   private boolean isComplete(Partition partition) throws InterruptedException {
