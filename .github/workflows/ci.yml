@@ -1,4 +1,5 @@
-# Runs .ci/run for every change. For a tag vVERSION, it then builds the release and attaches it to a draft.
+# Runs .ci/run for every change. For a tag vVERSION, it then builds the release, pushes the image and the chart to the repository's own
+# registry, and attaches the files to a draft.
 name: CI
 
 on:
@@ -25,7 +26,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25", cache: maven}
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - run: .ci/prepare-cgroups && .ci/run
 
   build:
     if: github.ref_type == 'tag'
@@ -56,15 +57,24 @@ jobs:
   draft:
     needs: build
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 30
     permissions:
       contents: write
+      packages: write
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
       - uses: actions/download-artifact@v5
         with: {path: target/release, merge-multiple: true}
       - run: deploy/release target/release checksums
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See docs/how-to/upgrade.md." target/release/*
+      - name: Push the image and the chart
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          deploy/publish target/release "ghcr.io/${GITHUB_REPOSITORY,,}" >target/notes.md
+          printf '\nSee docs/how-to/upgrade.md.\n' >>target/notes.md
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file target/notes.md target/release/*
         env:
           GH_TOKEN: ${{ github.token }}
