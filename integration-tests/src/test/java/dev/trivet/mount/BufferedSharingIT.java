@@ -84,19 +84,21 @@ final class BufferedSharingIT {
   @Test
   void batchedAppendsKeepTheirOrderAmongReadsAndWrites() {
     long file = openOnBoth();
+    other.write(file, 0, new byte[1]);
+    other.flush(file);
 
     append(file, 1);
     append(file, 2);
     mount.write(file, 0, new byte[] {3});
     append(file, 4);
 
-    assertThat(mount.read(file)).containsExactly(3, 2, 4);
+    assertThat(mount.read(file)).containsExactly(3, 1, 2, 4);
   }
 
   @Test
   void aProposedRenameKeepsTheTimeOfAnOwnersBufferedWrite() {
     long file = mount.create("old", true);
-    mount.write(file, 0, new byte[1]);
+    append(file, 1);
     long written = mount.call(files -> files.attributes(file)).getModifyTimeNanos();
     Rename rename =
         Rename.newBuilder()
