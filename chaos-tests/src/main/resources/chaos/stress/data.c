@@ -1,6 +1,6 @@
 /*
  * Each member changes and reads a file of its own in every way, and compares it with an image in
- * memory. On a shared volume it closes the file now and then, and goes on at the other mount.
+ * memory. On a shared volume it closes the file now and then, and goes on at another mount.
  */
 #include "history.h"
 
@@ -32,7 +32,7 @@ static void reopen(int member) {
   MUST(close(append_fd));
   MUST(close(direct_fd));
   MUST(close(fd));
-  if (team.is_shared) {
+  if (team.is_strict) {
     history->durable = history->completed;
   }
   history->mount = below(team.mount_count);
@@ -122,7 +122,7 @@ static void change_file(void) {
   perform(&change);
   history->completed++;
   apply_change(&image, &change);
-  if (team.is_shared && (change.kind == APPEND || change.kind == DIRECT) &&
+  if (team.is_strict && (change.kind == APPEND || change.kind == DIRECT) &&
       !has_pending_store(history)) {
     history->durable = history->completed;
   }

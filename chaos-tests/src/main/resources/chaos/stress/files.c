@@ -101,10 +101,14 @@ void remove_directory(const char *name) {
   int count = MUST(scandir(name, &entries, NULL, NULL));
   int directory = open_file(name, O_RDONLY | O_DIRECTORY);
   for (int i = 0; i < count; i++) {
-    /* A killed process's rename may still take effect. */
-    if (entries[i]->d_name[0] != '.' && TRY(unlinkat(directory, entries[i]->d_name, 0)) < 0 &&
-        errno != ENOENT) {
-      fail("unlink of %s%s failed: %s", name, entries[i]->d_name, strerror(errno));
+    const char *child = entries[i]->d_name;
+    if (child[0] != '.' && entries[i]->d_type == DT_DIR) {
+      char below_name[PATH_MAX];
+      snprintf(below_name, sizeof below_name, "%s%s/", name, child);
+      remove_directory(below_name);
+    } else if (child[0] != '.' && TRY(unlinkat(directory, child, 0)) < 0 && errno != ENOENT) {
+      /* ENOENT is allowed because a killed process's rename may still take effect. */
+      fail("unlink of %s%s failed: %s", name, child, strerror(errno));
     }
     free(entries[i]);
   }

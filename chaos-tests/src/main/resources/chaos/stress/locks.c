@@ -89,7 +89,7 @@ static void extend_journal(struct counter *entries, int read_fd, int append_fd) 
         "an append under the lock ended at entry %ld, expected %ld to %ld", position, known + 1,
         turn);
   entries->completed = position;
-  if (team.is_shared) {
+  if (team.is_strict) {
     entries->durable = position;
   }
 }

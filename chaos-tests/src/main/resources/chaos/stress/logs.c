@@ -100,7 +100,7 @@ static void append_records(int writer) {
     }
     write_pieces(fd, cells, count * sizeof *cells);
     counter->completed = record;
-    if (team.is_shared) {
+    if (team.is_strict) {
       counter->durable = record;
     } else if (one_in(20)) {
       sync_file(fd);

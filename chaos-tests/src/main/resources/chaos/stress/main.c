@@ -1,5 +1,5 @@
 /*
- * Runs a team's rounds: stress ROLE SEED STATE_DIRECTORY CRASHES exclusive|shared MOUNT...
+ * Runs a team's rounds: stress ROLE SEED STATE_DIRECTORY CRASHES exclusive|shared|delegated MOUNT...
  *
  * This process never touches a mount, so it can always kill and collect the others. It exits when
  * the harness says stop, when a mount has ended, or at the first violation.
@@ -148,7 +148,7 @@ static void run_round(void) {
 
 static const struct role *role_named(const char *name) {
   const struct role *roles[] = {&data_role, &pages_role, &append_role,
-                                &tail_role, &locks_role, &publish_role};
+                                &tail_role, &locks_role, &publish_role, &trees_role};
   for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
     if (strcmp(roles[i]->name, name) == 0) {
       return roles[i];
@@ -159,7 +159,8 @@ static const struct role *role_named(const char *name) {
 
 int main(int count, char **arguments) {
   if (count < 7 || !(team.role = role_named(arguments[1]))) {
-    fputs("usage: stress ROLE SEED STATE_DIRECTORY CRASHES exclusive|shared MOUNT...\n", stderr);
+    fputs("usage: stress ROLE SEED STATE_DIRECTORY CRASHES exclusive|shared|delegated MOUNT...\n",
+          stderr);
     return EXIT_USAGE;
   }
   team.seed = strtoll(arguments[2], NULL, 10);
@@ -167,7 +168,8 @@ int main(int count, char **arguments) {
   saved = map_file(arguments[3], "model", sizeof(struct saved) + team.role->model_size);
   team.model = saved->model;
   team.crashes = strtoll(arguments[4], NULL, 10);
-  team.is_shared = strcmp(arguments[5], "shared") == 0;
+  team.is_strict = strcmp(arguments[5], "shared") == 0;
+  team.is_shared = team.is_strict || strcmp(arguments[5], "delegated") == 0;
   team.mounts = arguments + 6;
   team.mount_count = count - 6;
   prctl(PR_SET_CHILD_SUBREAPER, 1);

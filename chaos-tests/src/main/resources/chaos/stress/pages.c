@@ -4,7 +4,7 @@
  */
 #include "counter.h"
 
-enum { WRITERS = 2, READERS = 2, WORDS = PAGE / sizeof(long), BURST = 40 };
+enum { WRITERS = 3, READERS = 3, WORDS = PAGE / sizeof(long), BURST = 40 };
 
 static struct counter *counter_of(int writer) { return (struct counter *)team.model + writer; }
 

@@ -101,7 +101,7 @@ static void work(int member) {
     counter->begun = version;
     MUST(rename(temporary, name_of(member, member, version)));
     counter->completed = version;
-    if (team.is_shared) {
+    if (team.is_strict) {
       counter->durable = version;
     } else if (!one_in(4)) {
       sync_directory(round_directory(member));

@@ -58,13 +58,15 @@ struct role {
   void (*verify)(bool crashed);
 };
 
-extern const struct role data_role, pages_role, append_role, tail_role, locks_role, publish_role;
+extern const struct role data_role, pages_role, append_role, tail_role, locks_role, publish_role,
+    trees_role;
 
 struct team {
   const struct role *role;
   uint64_t seed;
   int64_t crashes; /* the value of status->crashes for which the team was started */
   bool is_shared;
+  bool is_strict; /* shared, and names, appends and close are durable on return */
   int mount_count;
   char **mounts;
   int64_t round;

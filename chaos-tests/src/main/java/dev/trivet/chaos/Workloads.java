@@ -101,7 +101,7 @@ final class Workloads {
           () ->
               new LedgerWorkload(
                   SHARED_FILES, () -> new SharedFileWorkload(endpoints, Clusters.java(), folder)));
-      for (String name : List.of(StressWorkload.EXCLUSIVE, StressWorkload.SHARED)) {
+      for (String name : StressWorkload.NAMES) {
         known.put(name, () -> new StressWorkload(name, endpoints, seed, folder));
       }
     }

@@ -16,21 +16,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** About a minute of the chaos workloads {@code stress} and {@code shared-stress}. */
+/** About a minute of the stress workloads of {@code trivet chaos}. */
 @Tag("long")
 @Tag("exclusive")
 final class MountStressIT {
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"stress,shared-stress", "delegated-stress"})
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void mountsKeepTheirPromisesThroughPausesAndKills(@TempDir Path directory) throws Exception {
+  void mountsKeepTheirPromisesThroughPausesAndKills(String workloads, @TempDir Path directory) throws Exception {
     String obstacle = MountProcess.obstacle() + Programs.missing("gcc");
     assumeTrue(obstacle.isEmpty(), obstacle);
     List<String> command =
         new ArrayList<>(
             LocalCluster.java(List.of("-Dtrivet.cache=" + System.getProperty("trivet.cache", ""))));
     command.addAll(List.of(ChaosMain.class.getName(), "--environment=loopback", "--seed=1"));
-    command.addAll(List.of("--workloads=stress,shared-stress", "--faults=pause-all,pause-leader"));
+    command.addAll(List.of("--workloads=" + workloads, "--faults=pause-all,pause-leader"));
     command.addAll(List.of("--seconds=30", "--work-dir=" + directory.resolve("run")));
     Path output = directory.resolve("output");
 
@@ -44,7 +47,7 @@ final class MountStressIT {
 
       String report = Files.readString(output);
       assertThat(code).as(report).isZero();
-      assertThat(report).contains("shared-stress", "pause-all", "SIGKILL to mount");
+      assertThat(report).contains(workloads.split(",", -1)).contains("pause-all", "SIGKILL to mount");
     } finally {
       run.destroy();
     }

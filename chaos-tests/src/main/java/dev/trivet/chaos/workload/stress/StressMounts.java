@@ -5,6 +5,7 @@ import dev.trivet.chaos.environment.Programs;
 import dev.trivet.chaos.workload.ledger.WorkloadMount;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.CreateVolumeRequest;
+import dev.trivet.proto.log.Sharing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,21 +14,21 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** A new volume with one exclusive mount or two shared ones, and the ways to end them. */
+/** A new volume with its mounts, and the ways to end them. */
 final class StressMounts implements AutoCloseable {
   private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
 
   /** A new cluster on a busy machine can miss the default deadline. */
   private static final Duration SETUP_LIMIT = Duration.ofMinutes(1);
 
-  private final boolean isShared;
+  private final VolumeKind kind;
   private final List<Path> directories;
   private final List<WorkloadMount> mounts = new CopyOnWriteArrayList<>();
 
-  StressMounts(boolean isShared, Path workDirectory) {
-    this.isShared = isShared;
+  StressMounts(VolumeKind kind, Path workDirectory) {
+    this.kind = kind;
     this.directories =
-        IntStream.range(0, isShared ? 2 : 1)
+        IntStream.range(0, kind.mounts)
             .mapToObj(number -> workDirectory.resolve("mount-" + number))
             .toList();
   }
@@ -36,7 +37,10 @@ final class StressMounts implements AutoCloseable {
     String volume = Clusters.unusedName(name);
     try (TrivetClient client = Clusters.builder(endpoints).deadline(SETUP_LIMIT).connect()) {
       CreateVolumeRequest.Builder request = CreateVolumeRequest.newBuilder().setName(volume);
-      var _ = client.volumes().create(request.setShared(isShared).setIfAbsent(true).build());
+      if (kind == VolumeKind.DELEGATED) {
+        request.setSharing(Sharing.SHARING_DELEGATED);
+      }
+      var _ = client.volumes().create(request.setShared(kind.isShared()).setIfAbsent(true).build());
     }
     for (Path directory : directories) {
       mounts.add(WorkloadMount.of(volume, endpoints, directory, Path.of(directory + ".log")));
@@ -70,7 +74,7 @@ final class StressMounts implements AutoCloseable {
         : List.of("a mount had not exited %d s after SIGKILL".formatted(EXIT_LIMIT.toSeconds()));
   }
 
-  /** Sends SIGTERM and mounts again, so that the other mount is alone for a moment. */
+  /** Sends SIGTERM and mounts again. Returns the violations. */
   List<String> restart(int number) throws IOException, InterruptedException {
     int code = mounts.get(number).remount();
     return code == 0 ? List.of() : List.of("a mount exited with code " + code + " after SIGTERM");

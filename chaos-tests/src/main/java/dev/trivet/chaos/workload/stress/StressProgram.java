@@ -25,7 +25,7 @@ final class StressProgram {
           "pages.c",
           "logs.c",
           "locks.c",
-          "publish.c");
+          "publish.c", "trees.c");
 
   private StressProgram() {}
 

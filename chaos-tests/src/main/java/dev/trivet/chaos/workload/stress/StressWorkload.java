@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class StressWorkload implements HistoryWorkload {
   public static final String EXCLUSIVE = "stress";
   public static final String SHARED = "shared-stress";
+
+  /** The names of all stress workloads. */
+  public static final List<String> NAMES = Stream.of(VolumeKind.values()).map(kind -> kind.workload).toList();
 
   private static final String RESULTS = "mounts behave as the manual says";
   private static final String PROGRESS = "every call on a mount returns";
@@ -40,6 +44,7 @@ public final class StressWorkload implements HistoryWorkload {
   private static final Duration NEXT_CHECK_WAIT = Duration.ofSeconds(8);
 
   private final String name;
+  private final VolumeKind kind;
   private final List<String> endpoints;
   private final long seed;
   private final Path workDirectory;
@@ -51,18 +56,15 @@ public final class StressWorkload implements HistoryWorkload {
   private @Nullable Thread supervisor;
 
   /**
-   * @param name {@link #EXCLUSIVE} or {@link #SHARED}
+   * @param name one of {@link #NAMES}
    */
   public StressWorkload(String name, List<String> endpoints, long seed, Path workDirectory) {
     this.name = name;
+    this.kind = VolumeKind.of(name);
     this.endpoints = List.copyOf(endpoints);
     this.seed = seed;
     this.workDirectory = workDirectory;
-    this.mounts = new StressMounts(isShared(), workDirectory.resolve(name));
-  }
-
-  private boolean isShared() {
-    return name.equals(SHARED);
+    this.mounts = new StressMounts(kind, workDirectory.resolve(name));
   }
 
   @Override
@@ -75,7 +77,7 @@ public final class StressWorkload implements HistoryWorkload {
     Path program = StressProgram.compile(workDirectory.resolve("stress-program"));
     mounts.open(name, endpoints);
     Team.Setup setup =
-        new Team.Setup(List.of(program.toString()), seed, isShared(), mounts.directories());
+        new Team.Setup(List.of(program.toString()), seed, kind, mounts.directories());
     for (String role : Team.ROLES) {
       teams.add(new Team(setup, role, workDirectory.resolve(name).resolve(role)));
     }
@@ -104,7 +106,7 @@ public final class StressWorkload implements HistoryWorkload {
         if (isStopping || areTeamsFinished()) {
           break;
         }
-        endMount(random, !isShared() || random.nextInt(3) > 0);
+        endMount(random, !kind.isShared() || random.nextInt(3) > 0);
       }
       teams.forEach(Team::requestStop);
       superviseUntil(() -> false);
@@ -158,12 +160,12 @@ public final class StressWorkload implements HistoryWorkload {
       return;
     }
     log("long pause of mount " + number);
-    if (isShared()) {
+    if (kind.isShared()) {
       teams.forEach(team -> team.expectEndOf(directories.get(number)));
       report(
           RESULTS,
           MountPauses.untilFenced(
-              mount.process(), directories.get(number), directories.get(1 - number)));
+              mount.process(), directories.get(number), directories.get((number + 1) % kind.mounts)));
       report(PROGRESS, mounts.kill(number));
     } else if (!hasLeases) {
       teams.forEach(team -> team.expectEndOf(directories.get(number)));

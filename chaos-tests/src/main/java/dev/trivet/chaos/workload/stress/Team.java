@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The processes of one role of the stress program, across restarts. Thread-safe. */
 final class Team implements AutoCloseable {
-  static final List<String> ROLES = List.of("data", "pages", "append", "tail", "locks", "publish");
+  static final List<String> ROLES = List.of("data", "pages", "append", "tail", "locks", "publish", "trees");
 
   private static final int EXIT_MOUNT_ENDED = 3;
   private static final int MAX_LINES = 3;
@@ -30,7 +30,7 @@ final class Team implements AutoCloseable {
    * @param program the command up to its arguments
    * @param mounts the directories through which the volume is used
    */
-  record Setup(List<String> program, long seed, boolean isShared, List<Path> mounts) {}
+  record Setup(List<String> program, long seed, VolumeKind kind, List<Path> mounts) {}
 
   /**
    * @param directory on a local disk, for the model and the output
@@ -50,7 +50,7 @@ final class Team implements AutoCloseable {
     return status;
   }
 
-  /** The role "tail" puts its whole load on one mount, and goes on while the other is away. */
+  /** The role "tail" puts its whole load on one mount, and goes on while another is away. */
   private List<Path> mounts() {
     return role.equals("tail") ? setup.mounts().subList(0, 1) : setup.mounts();
   }
@@ -96,7 +96,7 @@ final class Team implements AutoCloseable {
     List<String> command = new ArrayList<>(setup.program());
     command.addAll(List.of(role, Long.toString(setup.seed() + role.hashCode())));
     command.addAll(List.of(directory.toString(), Long.toString(status.get(Field.CRASHES))));
-    command.add(setup.isShared() ? "shared" : "exclusive");
+    command.add(setup.kind().argument);
     mounts().forEach(mount -> command.add(mount.toString()));
     return new ProcessBuilder(command)
         .redirectErrorStream(true)

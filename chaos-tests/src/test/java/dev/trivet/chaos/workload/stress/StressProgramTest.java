@@ -72,6 +72,7 @@ final class StressProgramTest {
     assertFinds("data", "false-hole", "a hole that SEEK_DATA skipped");
     assertFinds("append", "torn-writev", "is torn|no record starts");
     assertFinds("publish", "torn-writev", "was renamed into place, but has");
+    assertFinds("trees", "torn-writev", "was renamed into place, but has");
     assertFinds("locks", "no-flock", "lock");
   }
 
@@ -105,6 +106,22 @@ final class StressProgramTest {
           .singleElement()
           .asString()
           .contains("after a crash a writer's last record is 0");
+    }
+  }
+
+  @Test
+  void durableNamesThatACrashLostAreFound() throws Exception {
+    try (Team team = team("trees", "none")) {
+      crashAfterSomeWork(team);
+      for (Path file : files(mount())) {
+        Files.delete(file);
+      }
+      team.requestStop();
+
+      assertThat(superviseUntil(team, () -> false))
+          .singleElement()
+          .asString()
+          .contains("after a crash tree-0 is not as it was");
     }
   }
 
@@ -153,7 +170,7 @@ final class StressProgramTest {
     List<String> command =
         List.of("env", "LD_PRELOAD=" + faultyCalls, "FAULT=" + fault, program.toString());
     Path mount = Files.createDirectories(mount());
-    Team.Setup setup = new Team.Setup(command, 7, true, List.of(mount, mount));
+    Team.Setup setup = new Team.Setup(command, 7, VolumeKind.SHARED, List.of(mount, mount));
     return new Team(setup, role, directory.resolve(role + "-" + fault));
   }
 
