@@ -109,6 +109,13 @@ def planned():
         assert log.read().split() == [str(number) for number in range(writer.count)]
 
 
+def planned_in_new_directory():
+    """On a delegated volume, the mount owns the directory and all that is made in it."""
+    os.mkdir("new")
+    os.chdir("new")
+    planned()
+
+
 def crashes():
     unlinked = unlinked_file(b"kept")
     log = os.open("log", os.O_RDWR | os.O_CREAT)
@@ -150,4 +157,4 @@ def bypassed():
 
 
 os.chdir(sys.argv[2])
-{"planned": planned, "crashes": crashes, "bypassed": bypassed}[sys.argv[1]]()
+{"planned": planned, "planned_in_new_directory": planned_in_new_directory, "crashes": crashes, "bypassed": bypassed}[sys.argv[1]]()

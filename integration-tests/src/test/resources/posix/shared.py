@@ -1,6 +1,7 @@
 """Checks of a shared volume. Run as root: shared.py NAME MOUNT..., on empty mounts of one volume."""
 import errno
 import fcntl
+import functools
 import mmap
 import os
 import resource
@@ -180,6 +181,86 @@ def locks():
     os.close(here)
     join(waiters[1:])
     eventually(lambda: is_free(fcntl.flock, there))
+
+
+def fsyncs():
+    """The writer keeps its files open, and makes enough changes to own them if it may."""
+    for name, flags in ("synced", 0), ("synced-log", os.O_APPEND):
+        descriptor = os.open(f"{A}/{name}", os.O_WRONLY | os.O_CREAT | flags)
+        for turn in range(1, 4):
+            for _ in range(8):
+                os.write(descriptor, b"data")
+                os.fsync(descriptor)
+            same(os.stat(f"{B}/{name}").st_size, 32 * turn)
+            same(get(f"{B}/{name}"), b"data" * 8 * turn)
+        os.close(descriptor)
+
+
+def fill_new_directory(path):
+    """Returns a descriptor that holds a lock."""
+    os.mkdir(path)
+    put(f"{path}/draft", b"complete")
+    os.rename(f"{path}/draft", f"{path}/published")
+    locked = os.open(f"{path}/locked", os.O_RDWR | os.O_CREAT)
+    fcntl.flock(locked, fcntl.LOCK_EX)
+    put(f"{path}/locked", b"closed")
+    return locked
+
+
+def check_new_directory(path, locked):
+    fails(errno.EEXIST, os.open, f"{path}/published", os.O_CREAT | os.O_EXCL)
+    same((sorted(os.listdir(path)), get(f"{path}/published")), (["locked", "published"], b"complete"))
+    rival = os.open(f"{path}/locked", os.O_RDWR)
+    assert not is_free(fcntl.flock, rival), "the lock was lost"
+    os.pwrite(locked, b"unlock", 0)
+    fcntl.flock(locked, fcntl.LOCK_UN)
+    fcntl.flock(rival, fcntl.LOCK_EX)
+    same(os.pread(rival, 9, 0), b"unlock")
+
+
+def recalls():
+    """Two mounts use each other's new directories at once, from more threads than a mount has."""
+    tasks = []
+    for i in range(30):
+        for name, owner, other in (f"of-a-{i}", A, B), (f"of-b-{i}", B, A):
+            tasks.append(functools.partial(check_new_directory, f"{other}/{name}", fill_new_directory(f"{owner}/{name}")))
+    in_threads(tasks)
+
+
+def late_joiner():
+    locked = fill_new_directory(f"{A}/early")
+    joined = threading.Event()
+
+    def stay_in_use():
+        while not joined.wait(0.1):
+            os.utime(f"{A}/early")
+            os.pwrite(locked, b"active", 0)
+
+    in_threads([stay_in_use, lambda: (ask("mount"), joined.set())])
+    check_new_directory(f"{B}/early", locked)
+
+
+def changing_modes():
+    """Every mount appends to a common log throughout."""
+    finished = threading.Event()
+    written = [[] for _ in MOUNTS]
+
+    def append(number):
+        descriptor = os.open(f"{MOUNTS[number]}/modes.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        while not finished.wait(0.01):
+            written[number].append(b"%d %d" % (number, len(written[number])))
+            os.write(descriptor, written[number][-1] + b"\n")
+        os.close(descriptor)
+
+    def change():
+        for i in range(3):
+            locked = fill_new_directory(f"{A}/mode-{i}")
+            ask("change")
+            check_new_directory(f"{B}/mode-{i}", locked)
+        finished.set()
+
+    in_threads([change] + [functools.partial(append, number) for number in range(len(MOUNTS))])
+    same(sorted(get(f"{B}/modes.log").splitlines(), key=lambda line: line[:1]), sum(written, []))
 
 
 def open_files():
@@ -504,6 +585,11 @@ def killed():
     os.write(os.open(f"{B}/direct", os.O_WRONLY | os.O_CREAT | os.O_DIRECT), page)
     os.write(theirs, b"synced")
     os.fsync(theirs)
+    os.mkdir(f"{B}/new")
+    log = os.open(f"{B}/new/log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    for _ in range(20):
+        os.write(log, b"line")
+        os.fsync(log)
     os.kill(int(sys.argv[4]), signal.SIGKILL)
 
     os.mkdir(f"{A}/after")
@@ -511,6 +597,7 @@ def killed():
     fcntl.flock(ours, fcntl.LOCK_EX)
     same(os.read(ours, 9), b"synced")
     same(get(f"{A}/direct"), b"p" * 4096)
+    same(get(f"{A}/new/log"), b"line" * 20)
 
 
 globals()[sys.argv[1]]()

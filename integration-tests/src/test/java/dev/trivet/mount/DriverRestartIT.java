@@ -14,6 +14,7 @@ import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.plugin.http.UnixHttpClient;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -88,12 +89,16 @@ final class DriverRestartIT {
   @Test
   void programsSeeNoErrorWhenANewDriverTakesOver() throws Exception {
     String besideAnother = node.newSharedVolume(0);
-    List<String> volumes = List.of(newVolume(), node.newSharedVolume(0), besideAnother);
+    String delegated = node.newSharedVolume(Sharing.SHARING_DELEGATED);
+    List<String> volumes = List.of(newVolume(), node.newSharedVolume(0), besideAnother, delegated);
+    Path idle = Files.createDirectory(directory.resolve("idle"));
     Path other = Files.createDirectory(directory.resolve("other"));
-    try (var _ = VolumeMount.openInProcess(node.client(), besideAnother, other, "test")) {
+    try (var _ = VolumeMount.openInProcess(node.client(), besideAnother, other, "test");
+        var _ = VolumeMount.openInProcess(node.client(), delegated, idle, "test")) {
       List<Container> containers = new ArrayList<>();
       for (String volume : volumes) {
-        containers.add(run("planned", volume));
+        containers.add(
+            run(volume.equals(delegated) ? "planned_in_new_directory" : "planned", volume));
       }
 
       for (int round = 0; round < 2; round++) {
@@ -113,6 +118,7 @@ final class DriverRestartIT {
         container.finish();
       }
       assertThat(other.resolve("linked")).hasContent("published later");
+      assertThat(idle.resolve("new/linked")).hasContent("published later");
     }
     for (String volume : volumes) {
       assertThat(call("Unmount", volume)).contains(SUCCESS);
@@ -179,6 +185,26 @@ final class DriverRestartIT {
       assertThat(call("Mount", volume)).contains(SUCCESS);
       assertThat(mountpoint(volume).resolve("log")).hasContent("first second");
       assertThat(call("Unmount", volume)).contains(SUCCESS);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aCrashOfAnOwnerLosesNothingThatWasSynced() throws Exception {
+    String volume = node.newSharedVolume(Sharing.SHARING_DELEGATED);
+    try (SharingMount other = new SharingMount(node, volume)) {
+      Container container = run("crashes", volume);
+
+      for (String state : List.of("mounted", "not mounted")) {
+        container.expect("crash");
+        driver.destroyForcibly().waitFor();
+        driver = startServing();
+        awaitState(volume, state);
+        container.proceed();
+      }
+
+      container.finish();
+      assertThat(other.content("log")).asString(UTF_8).isEqualTo("first second");
     }
   }
 

@@ -15,12 +15,15 @@ import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.Sharing;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
+import dev.trivet.state.volumes.sharing.DelegationTable;
 import dev.trivet.store.ReadView;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -106,6 +109,43 @@ final class InProcessNode implements AutoCloseable {
         .volumes()
         .create(request.setQuotaBytes(quotaBytes).setShared(true).build())
         .getName();
+  }
+
+  String newSharedVolume(Sharing sharing) {
+    String volume = newSharedVolume(0);
+    setSharing(volume, sharing);
+    return volume;
+  }
+
+  void setSharing(String volume, Sharing sharing) {
+    var _ =
+        client
+            .volumes()
+            .update(UpdateVolume.newBuilder().setName(volume).setSharing(sharing).build());
+  }
+
+  /** The index of the last log entry that was applied. */
+  long appliedIndex() {
+    return node.store.applied().index();
+  }
+
+  /** The session that has a shared volume to itself; 0 if there is none. */
+  long loneSession(String volume) {
+    try (ReadView view = node.store.view()) {
+      return ChangeFeeds.mounts(view, VolumeView.requireVolume(view, volume).getId())
+          .getAloneSessionId();
+    }
+  }
+
+  /** The session that is alone or to which an inode is delegated; 0 if there is none. */
+  long owningSession(String volume, long inode) {
+    try (ReadView view = node.store.view()) {
+      long id = VolumeView.requireVolume(view, volume).getId();
+      DelegationTable.Holder holder = new DelegationTable(view, id).holder(inode);
+      return holder != null && holder.isOwner()
+          ? holder.sessionId()
+          : ChangeFeeds.mounts(view, id).getAloneSessionId();
+    }
   }
 
   /** Ends expired sessions and sweeps, as a leader's duties would, until a condition holds. */

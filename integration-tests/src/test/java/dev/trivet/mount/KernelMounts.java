@@ -69,10 +69,20 @@ abstract class KernelMounts {
   }
 
   Mounted mount(String volume, RequestObserver observer) throws IOException {
+    return mount(volume, observer, false);
+  }
+
+  private Mounted mount(String volume, RequestObserver observer, boolean hasFrames)
+      throws IOException {
     Path directory = Files.createDirectory(folder.resolve("mount-" + mounts.size()));
     FaultyChannel channel = new FaultyChannel(node.client().channel());
     VolumeSession session =
-        VolumeSession.openOrJoin(channel, volume, "test", Duration.ofMinutes(10), System::nanoTime);
+        VolumeSession.openOrJoin(
+            hasFrames ? channel.withFrames() : channel,
+            volume,
+            "test",
+            Duration.ofMinutes(10),
+            System::nanoTime);
     mounts.add(
         new Mounted(
             new VolumeMount(
@@ -80,6 +90,11 @@ abstract class KernelMounts {
                     directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer)),
             channel));
     return mounts.getLast();
+  }
+
+  /** Also has the framed connections that a replicated journal needs, which get no faults. */
+  Mounted mountWithJournal(String volume) throws IOException {
+    return mount(volume, RequestObserver.NONE, true);
   }
 
   /** Starts a Python program in the mount's directory. */

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +25,8 @@ final class MountStressIT {
   @ParameterizedTest
   @ValueSource(strings = {"stress,shared-stress", "delegated-stress"})
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void mountsKeepTheirPromisesThroughPausesAndKills(String workloads, @TempDir Path directory) throws Exception {
+  void mountsKeepTheirPromisesThroughPausesAndKills(String workloads, @TempDir Path directory)
+      throws Exception {
     String obstacle = MountProcess.obstacle() + Programs.missing("gcc");
     assumeTrue(obstacle.isEmpty(), obstacle);
     List<String> command =
@@ -47,7 +47,9 @@ final class MountStressIT {
 
       String report = Files.readString(output);
       assertThat(code).as(report).isZero();
-      assertThat(report).contains(workloads.split(",", -1)).contains("pause-all", "SIGKILL to mount");
+      assertThat(report)
+          .contains(workloads.split(",", -1))
+          .contains("pause-all", "SIGKILL to mount");
     } finally {
       run.destroy();
     }

@@ -10,6 +10,7 @@ import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -37,14 +38,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Several kernel mounts of one volume. The calls are in {@code posix/shared.py}. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("system")
-final class SharedVolumeIT {
+class SharedVolumeIT {
+  /** The guarantees of both modes. These cases can follow each other on one volume. */
+  static final List<String> BASIC_CASES =
+      List.of("close_to_open", "names", "appends", "counters", "locks", "fsyncs", "recalls");
+
   private static final Duration LONG_LIFE = Duration.ofMinutes(1);
 
   @TempDir static Path directory;
   static InProcessNode node;
 
   private final List<VolumeMount> mounts = new ArrayList<>();
-  private String volume = "";
+  String volume = "";
 
   @BeforeAll
   static void start() throws Exception {
@@ -68,7 +73,11 @@ final class SharedVolumeIT {
 
   @BeforeEach
   void createVolume() {
-    volume = node.newSharedVolume(0);
+    volume = node.newSharedVolume(sharing());
+  }
+
+  Sharing sharing() {
+    return Sharing.SHARING_STRICT;
   }
 
   @AfterEach
@@ -84,6 +93,8 @@ final class SharedVolumeIT {
         "appends",
         "counters",
         "locks",
+        "fsyncs",
+        "recalls",
         "open_files",
         "locked_size",
         "locked_content",
@@ -94,6 +105,39 @@ final class SharedVolumeIT {
       })
   void aGuaranteeHoldsAcrossThreeMounts(String name) throws Exception {
     finish(python("shared.py", name, mount("a"), mount("b"), mount("c")));
+  }
+
+  @Test
+  void theGuaranteesHoldWhileTheModeChangesAndOnceItIsDelegated() throws Exception {
+    Path[] all = {mount("a"), mount("b"), mount("c")};
+    Process program = python("shared.py", "changing_modes", all);
+
+    for (Sharing mode :
+        List.of(Sharing.SHARING_DELEGATED, Sharing.SHARING_STRICT, Sharing.SHARING_DELEGATED)) {
+      expect(program, "change");
+      node.setSharing(volume, mode);
+      boolean isDelegated = mode == Sharing.SHARING_DELEGATED;
+      await().until(() -> isNewDirectoryOwned(all[0]) == isDelegated);
+      KernelMounts.proceed(program);
+    }
+
+    finish(program);
+    for (String name : BASIC_CASES) {
+      finish(python("shared.py", name, all));
+    }
+  }
+
+  private boolean isNewDirectoryOwned(Path mount) throws IOException {
+    long inode = (Long) Files.getAttribute(Files.createTempDirectory(mount, "probe"), "unix:ino");
+    return node.owningSession(volume, inode) != 0;
+  }
+
+  static void expect(Process program, String request) throws IOException {
+    String line = program.inputReader().readLine();
+    if (!request.equals(line)) {
+      program.getOutputStream().close();
+      throw new AssertionError(line + program.inputReader().lines().toList());
+    }
   }
 
   @ParameterizedTest
@@ -219,17 +263,17 @@ final class SharedVolumeIT {
     return command;
   }
 
-  private Path place(String name) throws IOException {
+  Path place(String name) throws IOException {
     return Files.createDirectories(directory.resolve(volume + "-" + name));
   }
 
-  private Path mount(String name) throws IOException {
+  Path mount(String name) throws IOException {
     mounts.add(VolumeMount.open(node.client(), volume, place(name), name, LONG_LIFE));
     return place(name);
   }
 
   /** Runs in the first directory. */
-  private static Process python(String script, String name, Path... arguments) throws IOException {
+  static Process python(String script, String name, Path... arguments) throws IOException {
     List<String> line = new ArrayList<>(List.of("env", "--chdir=" + arguments[0]));
     line.add(ForeignProgram.PYTHON.require().toString());
     line.add(Path.of("src/test/resources/posix", script).toAbsolutePath().toString());
@@ -239,7 +283,7 @@ final class SharedVolumeIT {
   }
 
   /** A program that hangs is freed when its mounts are closed. */
-  private static String finish(Process process) throws Exception {
+  static String finish(Process process) throws Exception {
     FutureTask<byte[]> reading = new FutureTask<>(process.getInputStream()::readAllBytes);
     Thread.ofPlatform().daemon().start(reading);
     assertThat(process.waitFor(3, TimeUnit.MINUTES)).as("the program has ended").isTrue();

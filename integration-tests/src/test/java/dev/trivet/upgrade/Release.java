@@ -3,7 +3,7 @@ package dev.trivet.upgrade;
 import dev.trivet.state.cluster.FeatureLevel;
 
 /** The released versions, whose programs and stored data must keep working. */
-enum Release {
+public enum Release {
   V0_1("542c8b9e", 0),
   V0_2("7730cef0", FeatureLevel.EXTENDED_STORAGE),
   V0_3("d611d8b1", FeatureLevel.LAYOUT);

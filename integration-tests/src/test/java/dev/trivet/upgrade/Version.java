@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param java the JVM command line, up to the main class
  */
-record Version(List<String> java) {
+public record Version(List<String> java) {
   private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
   private static final long BUILD_MINUTES = 15;
 
@@ -36,7 +36,7 @@ record Version(List<String> java) {
    * {@code trivet.release.libraries.COMMIT} names the {@code lib} directory of an existing build.
    * Its libraries are kept in {@code target/releases} for later tests.
    */
-  static Version released(Release release, Path directory)
+  public static Version released(Release release, Path directory)
       throws IOException, InterruptedException {
     Path libraries = releasedLibraries(release, directory);
     return new Version(
@@ -74,7 +74,7 @@ record Version(List<String> java) {
   }
 
   /** The command line, up to the subcommand. */
-  List<String> command() {
+  public List<String> command() {
     List<String> command = new ArrayList<>(java);
     command.add(LocalCluster.MAIN);
     return command;

@@ -25,7 +25,8 @@ final class StressProgram {
           "pages.c",
           "logs.c",
           "locks.c",
-          "publish.c", "trees.c");
+          "publish.c",
+          "trees.c");
 
   private StressProgram() {}
 

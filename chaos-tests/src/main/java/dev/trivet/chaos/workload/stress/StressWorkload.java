@@ -32,7 +32,8 @@ public final class StressWorkload implements HistoryWorkload {
   public static final String SHARED = "shared-stress";
 
   /** The names of all stress workloads. */
-  public static final List<String> NAMES = Stream.of(VolumeKind.values()).map(kind -> kind.workload).toList();
+  public static final List<String> NAMES =
+      Stream.of(VolumeKind.values()).map(kind -> kind.workload).toList();
 
   private static final String RESULTS = "mounts behave as the manual says";
   private static final String PROGRESS = "every call on a mount returns";
@@ -165,7 +166,9 @@ public final class StressWorkload implements HistoryWorkload {
       report(
           RESULTS,
           MountPauses.untilFenced(
-              mount.process(), directories.get(number), directories.get((number + 1) % kind.mounts)));
+              mount.process(),
+              directories.get(number),
+              directories.get((number + 1) % kind.mounts)));
       report(PROGRESS, mounts.kill(number));
     } else if (!hasLeases) {
       teams.forEach(team -> team.expectEndOf(directories.get(number)));

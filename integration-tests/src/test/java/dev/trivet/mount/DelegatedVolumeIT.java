@@ -1,0 +1,45 @@
+package dev.trivet.mount;
+
+import dev.trivet.local.MountProcess;
+import dev.trivet.proto.log.Sharing;
+import dev.trivet.upgrade.Release;
+import dev.trivet.upgrade.Version;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Repeats every test of {@link SharedVolumeIT} on a delegated volume. */
+@Tag("long")
+final class DelegatedVolumeIT extends SharedVolumeIT {
+  @Override
+  Sharing sharing() {
+    return Sharing.SHARING_DELEGATED;
+  }
+
+  /** The release may have to be built first. */
+  @Test
+  @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aReleasedMountJoinsAnOwnerAndKeepsTheGuarantees(@TempDir Path build) throws Exception {
+    List<String> release = Version.released(Release.V0_3, build).command();
+    Path owner = mount("a");
+    Path idle = mount("c");
+    Path old = place("released");
+    Process program = python("shared.py", "late_joiner", owner, old);
+    expect(program, "mount");
+
+    try (MountProcess process =
+        MountProcess.start(release, node.endpoints(), volume, old, build.resolve("mount.log"))) {
+      process.awaitMounted();
+      KernelMounts.proceed(program);
+
+      finish(program);
+      for (String name : BASIC_CASES) {
+        finish(python("shared.py", name, owner, old, idle));
+      }
+    }
+  }
+}
