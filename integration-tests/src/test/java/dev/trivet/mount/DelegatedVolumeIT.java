@@ -15,6 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Repeats every test of {@link SharedVolumeIT} on a delegated volume. */
 @Tag("long")
 final class DelegatedVolumeIT extends SharedVolumeIT {
+  /** These can follow each other on one volume. */
+  private static final List<String> BASIC_CASES =
+      List.of("close_to_open", "names", "appends", "counters", "locks", "fsyncs");
+
   @Override
   Sharing sharing() {
     return Sharing.SHARING_DELEGATED;

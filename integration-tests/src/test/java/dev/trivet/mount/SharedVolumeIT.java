@@ -39,10 +39,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("system")
 class SharedVolumeIT {
-  /** The guarantees of both modes. These cases can follow each other on one volume. */
-  static final List<String> BASIC_CASES =
-      List.of("close_to_open", "names", "appends", "counters", "locks", "fsyncs", "recalls");
-
   private static final Duration LONG_LIFE = Duration.ofMinutes(1);
 
   @TempDir static Path directory;
@@ -94,7 +90,6 @@ class SharedVolumeIT {
         "counters",
         "locks",
         "fsyncs",
-        "recalls",
         "open_files",
         "locked_size",
         "locked_content",
@@ -105,6 +100,12 @@ class SharedVolumeIT {
       })
   void aGuaranteeHoldsAcrossThreeMounts(String name) throws Exception {
     finish(python("shared.py", name, mount("a"), mount("b"), mount("c")));
+  }
+
+  @Test
+  @Tag("long")
+  void twoMountsUseManyOfEachOthersNewDirectoriesAtOnce() throws Exception {
+    finish(python("shared.py", "recalls", mount("a"), mount("b")));
   }
 
   @Test
@@ -122,7 +123,7 @@ class SharedVolumeIT {
     }
 
     finish(program);
-    for (String name : BASIC_CASES) {
+    for (String name : List.of("close_to_open", "fsyncs")) {
       finish(python("shared.py", name, all));
     }
   }
