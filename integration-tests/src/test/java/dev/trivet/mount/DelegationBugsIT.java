@@ -71,7 +71,7 @@ final class DelegationBugsIT {
   void acceptingAChangeOfAnUnownedInodeIsFound() throws Exception {
     replaceCall(FILES + "changes.Changes", "owns", (code, _) -> code.pop2().pop().iconst_1());
 
-    assertFound(Scenario.GRANT, DelegationInvariant.ACCEPTS_ONLY_OWNED);
+    assertFound(Scenario.ENDED_OWNER, DelegationInvariant.ACCEPTS_ONLY_OWNED);
   }
 
   @Test

@@ -197,6 +197,11 @@ final class DriverRestartIT {
 
       for (String state : List.of("mounted", "not mounted")) {
         container.expect("crash");
+        // A checkpoint or a grant may still be under way, and the mount counts as dirty meanwhile.
+        await()
+            .during(Duration.ofSeconds(2))
+            .until(
+                () -> node.client().volumes().get(volume).getUsedBytes() >= "keptfirst ".length());
         driver.destroyForcibly().waitFor();
         driver = startServing();
         awaitState(volume, state);
