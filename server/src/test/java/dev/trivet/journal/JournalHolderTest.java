@@ -3,6 +3,7 @@ package dev.trivet.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -352,7 +353,11 @@ final class JournalHolderTest {
   private void boot() throws IOException {
     files = SegmentFiles.open(directory, MEMBER, () -> hasRoom);
     holder =
-        new JournalHolder(files, () -> new AppliedJournals(1, lastEpoch, Map.copyOf(journals)));
+        new JournalHolder(
+            files,
+            () ->
+                new AppliedJournals(
+                    1, lastEpoch, Maps.uniqueIndex(journals.values(), JournalRecord::getEpoch)));
   }
 
   private void restart() throws IOException {
