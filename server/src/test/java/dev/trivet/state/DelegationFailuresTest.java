@@ -26,7 +26,7 @@ import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.state.journals.Journals;
-import dev.trivet.state.volumes.SharedRead;
+import dev.trivet.state.volumes.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.store.Table;
 import java.io.IOException;
@@ -111,9 +111,9 @@ final class DelegationFailuresTest {
   @ValueSource(
       strings = {
         "mutate_volume { session_id: 1 operations { write { inode: 2 } is_delegated: true } }",
-        "update_mount { session_id: 1 return_state: RETURN_STATE_FLUSHING }"
+        "update_mount { session_id: 1 return_state: RETURN_STATE_STALLED }"
       })
-  void anOwnerThatMakesSlowProgressIsNotFenced(String progress) {
+  void anOwnerThatIsSlowOrStalledIsNotFenced(String progress) {
     volume.recallFor(B, "inode: 2");
 
     for (int i = 0; i < 4; i++) {

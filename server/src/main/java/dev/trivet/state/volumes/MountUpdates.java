@@ -61,8 +61,8 @@ public final class MountUpdates {
   private static void updateDelegations(Delegations delegations, MountUpdate command) {
     DelegationOperations.requireFew(command.getRecallCount(), "inodes can be recalled");
     command.getRecallList().forEach(delegations::recall);
-    if (command.getReturnState() != ReturnState.RETURN_STATE_UNSPECIFIED) {
-      delegations.noteProgress(command.getReturnState() == ReturnState.RETURN_STATE_STALLED);
+    if (command.getReturnState() == ReturnState.RETURN_STATE_STALLED) {
+      delegations.noteProgress(/* isStalled= */ true);
     }
   }
 

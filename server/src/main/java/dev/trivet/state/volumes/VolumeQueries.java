@@ -201,7 +201,8 @@ public final class VolumeQueries {
     }
   }
 
-  static @Nullable InodeRecord inode(Rows rows, long volume, long inode) {
+  /** Null when there is no such inode. */
+  public static @Nullable InodeRecord inode(Rows rows, long volume, long inode) {
     return VolumeRows.find(rows, Table.INODE, VolumeRows.pair(volume, inode), InodeRecord.parser());
   }
 

@@ -1,6 +1,7 @@
-package dev.trivet.state.volumes;
+package dev.trivet.state.volumes.reads;
 
 import dev.trivet.proto.files.Slice;
+import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.List;
 
@@ -29,13 +30,14 @@ public final class HoleSearch {
     for (int i = 0; i < MAX_PAGES; i++) {
       List<Slice> page = VolumeQueries.slices(rows, volume, inode, at, size - at, SLICES_AT_ONCE);
       for (Slice slice : page) {
-        if (wantsHole && (slice.getOffset() > at || !SliceMap.hasData(slice))) {
+        boolean hasData = slice.hasInline() || slice.hasExtent();
+        if (wantsHole && (slice.getOffset() > at || !hasData)) {
           return new Result(at, false);
         }
-        if (!wantsHole && SliceMap.hasData(slice)) {
+        if (!wantsHole && hasData) {
           return new Result(slice.getOffset(), false);
         }
-        at = SliceMap.end(slice);
+        at = slice.getOffset() + slice.getLength();
       }
       if (page.size() < SLICES_AT_ONCE) {
         return new Result(wantsHole ? at : size, false);

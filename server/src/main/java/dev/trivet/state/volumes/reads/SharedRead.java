@@ -1,4 +1,4 @@
-package dev.trivet.state.volumes;
+package dev.trivet.state.volumes.reads;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -14,6 +14,8 @@ import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.proto.sharing.VolumeMounts;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.VolumeView;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.DelegationTable;
 import dev.trivet.state.volumes.sharing.DelegationTable.Holder;
