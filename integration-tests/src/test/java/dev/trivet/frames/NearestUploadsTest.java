@@ -10,7 +10,7 @@ import dev.trivet.client.internal.frames.NearestUploads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.internal.ExtentFrames;
-import dev.trivet.peer.frames.FrameService;
+import dev.trivet.peer.internal.frames.FrameService;
 import io.grpc.Attributes;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -8,7 +8,7 @@ import dev.trivet.extents.placement.Room;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import dev.trivet.extents.io.DiskThreads;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.extents.io.DiskThreads.Task;
 import dev.trivet.extents.io.DiskThreads.Work;
-import dev.trivet.peer.frames.BufferQuota;
+import dev.trivet.peer.internal.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;

@@ -5,7 +5,7 @@ import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
-import dev.trivet.peer.frames.FrameService;
+import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentReadRequest;

@@ -6,7 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentIndex.Copy;
 import dev.trivet.extents.io.CommitPriority;
-import dev.trivet.peer.frames.BufferQuota;
+import dev.trivet.peer.internal.frames.BufferQuota;
 import dev.trivet.state.ExtentPresence;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.peer.frames.PeerConnections;
+import dev.trivet.peer.internal.frames.PeerConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.Channel;
@@ -35,7 +35,8 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
 
-  @GuardedBy("this") private final Map<Place, PeerConnections> framed = new HashMap<>();
+  @GuardedBy("this")
+  private final Map<Place, PeerConnections> framed = new HashMap<>();
 
   private boolean isSelfVoter;
   private boolean isSelfMember;
@@ -138,7 +139,8 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
     return connections;
   }
 
-  @GuardedBy("this") private ManagedChannel managed(Member member) {
+  @GuardedBy("this")
+  private ManagedChannel managed(Member member) {
     if (isClosed) {
       throw new IllegalStateException("the channels are closed");
     }

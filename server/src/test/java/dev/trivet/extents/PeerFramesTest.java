@@ -12,7 +12,7 @@ import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.peer.PeerTrust;
-import dev.trivet.peer.frames.PeerConnections;
+import dev.trivet.peer.internal.frames.PeerConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import dev.trivet.peer.tls.TlsFiles;

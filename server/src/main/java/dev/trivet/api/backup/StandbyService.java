@@ -14,7 +14,7 @@ import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.proto.standby.internal.StandbyStatus.Phase;
 import dev.trivet.proto.standby.internal.StandbyStep;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;

@@ -1,7 +1,7 @@
 package dev.trivet.api.frames;
 
 import dev.trivet.api.auth.ConnectionCaller;
-import dev.trivet.peer.frames.FrameService;
+import dev.trivet.peer.internal.frames.FrameService;
 import io.grpc.Attributes;
 import java.nio.ByteBuffer;
 

@@ -10,7 +10,7 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.index.SpaceTotals;
+import dev.trivet.state.volumes.internal.index.SpaceTotals;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.Comparator;

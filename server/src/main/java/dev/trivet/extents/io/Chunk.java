@@ -3,7 +3,7 @@ package dev.trivet.extents.io;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Frames;
 import dev.trivet.frames.internal.ExtentFrames;
-import dev.trivet.peer.frames.FrameBuffer;
+import dev.trivet.peer.internal.frames.FrameBuffer;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Folders;
-import dev.trivet.store.checksum.RecordChecksum;
+import dev.trivet.store.internal.checksum.RecordChecksum;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

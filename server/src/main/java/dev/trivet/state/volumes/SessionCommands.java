@@ -15,7 +15,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
-import dev.trivet.state.volumes.fencing.FencingRules;
+import dev.trivet.state.volumes.internal.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;

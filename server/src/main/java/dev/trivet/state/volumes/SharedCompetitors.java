@@ -5,7 +5,7 @@ import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.volumes.fencing.FencingRules;
+import dev.trivet.state.volumes.internal.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;

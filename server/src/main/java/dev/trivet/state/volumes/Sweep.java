@@ -10,7 +10,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ExtentReferences;
-import dev.trivet.state.volumes.index.GenerationPruning;
+import dev.trivet.state.volumes.internal.index.GenerationPruning;
 import dev.trivet.state.volumes.layers.FileRows;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.StepBudget;

@@ -1,0 +1,90 @@
+package dev.trivet.api.internal.webhooks;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.webhooks.WebhookProgress;
+import dev.trivet.proto.webhooks.WebhookRecord;
+import dev.trivet.store.StoreException;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The loop of one webhook's thread. It ends when the webhook is gone or the thread is interrupted.
+ */
+final class WebhookWorker {
+  private static final Logger LOG = LoggerFactory.getLogger(WebhookWorker.class);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  private final DeliveryContext node;
+  private final String name;
+  private final long id;
+  private final AlertDelivery alerts;
+  private final EventDelivery events;
+  private final RequestTimer heartbeats = new RequestTimer();
+
+  WebhookWorker(DeliveryContext node, WebhookRecord webhook) {
+    this.node = node;
+    this.name = webhook.getName();
+    this.id = webhook.getId();
+    this.alerts = new AlertDelivery(node, id);
+    this.events = new EventDelivery(node);
+  }
+
+  void run() {
+    try {
+      for (Duration pause = tryStep(); pause != null; pause = tryStep()) {
+        Thread.sleep(pause);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the pause before the next step, or null if the webhook is gone. */
+  private @Nullable Duration tryStep() throws InterruptedException {
+    try {
+      WebhookRecord webhook = node.find(name);
+      return webhook == null || webhook.getId() != id ? null : step(webhook);
+    } catch (TrivetException | StoreException | StatusRuntimeException e) {
+      LOG.debug(
+          getMarker("Webhooks.step-unfinished"), "a step of webhook {} will be retried", name, e);
+    } catch (RuntimeException e) {
+      LOG.warn(
+          getMarker("Webhooks.step-failed"),
+          "a step of webhook {} failed unexpectedly and will be retried",
+          name,
+          e);
+    }
+    return PAUSE;
+  }
+
+  private Duration step(WebhookRecord webhook) throws InterruptedException {
+    if (webhook.getIsRemoved()) {
+      if (node.isLeader()) {
+        node.record(webhook, WebhookProgress.newBuilder().setHead(webhook.getTail()));
+      }
+      return PAUSE;
+    }
+    return switch (webhook.getConfig().getSettings().getType()) {
+      case JSON, NTFY, SLACK -> alerts.step(webhook);
+      case EVENTS -> node.isLeader() ? events.step(webhook) : PAUSE;
+      case HEARTBEAT -> heartbeat(webhook);
+      case WEBHOOK_TYPE_UNSPECIFIED, UNRECOGNIZED -> PAUSE;
+    };
+  }
+
+  /** Only a confirmed leader sends one, so heartbeats also stop when the quorum is lost. */
+  private Duration heartbeat(WebhookRecord webhook) throws InterruptedException {
+    if (node.isLeader() && heartbeats.isDue(webhook)) {
+      node.confirmLeadership();
+      String error = node.sender().send(webhook.getConfig(), Payload.HEARTBEAT);
+      heartbeats.schedule(error.isEmpty(), webhook.getConfig().getSettings().getIntervalMillis());
+      node.recordResult(webhook, error);
+    }
+    return PAUSE;
+  }
+}

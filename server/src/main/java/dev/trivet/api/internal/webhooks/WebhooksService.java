@@ -1,0 +1,258 @@
+package dev.trivet.api.internal.webhooks;
+
+import static dev.trivet.api.internal.webhooks.WebhookRequests.require;
+
+import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.blobs.ObjectStore;
+import dev.trivet.api.blobs.Requester;
+import dev.trivet.api.edge.Calls;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.webhooks.BucketEvent;
+import dev.trivet.proto.webhooks.BucketEventRules;
+import dev.trivet.proto.webhooks.ListWebhooksRequest;
+import dev.trivet.proto.webhooks.ListWebhooksResponse;
+import dev.trivet.proto.webhooks.SetWebhookRequest;
+import dev.trivet.proto.webhooks.Webhook;
+import dev.trivet.proto.webhooks.WebhookCommand;
+import dev.trivet.proto.webhooks.WebhookConfig;
+import dev.trivet.proto.webhooks.WebhookName;
+import dev.trivet.proto.webhooks.WebhookProgress;
+import dev.trivet.proto.webhooks.WebhookRecord;
+import dev.trivet.proto.webhooks.WebhookSettings;
+import dev.trivet.proto.webhooks.WebhookType;
+import dev.trivet.proto.webhooks.WebhooksGrpc;
+import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.internal.webhooks.WebhookRows;
+import dev.trivet.state.objects.BucketEvents;
+import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+
+/** The gRPC service Webhooks. Methods block, and run on virtual threads. */
+final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
+  private final DeliveryContext node;
+  private final TargetCipher cipher;
+  private final CommandLog log;
+  private final ObjectStore objects;
+  private final AuthInterceptor auth;
+  private final Semaphore tests = new Semaphore(4, true);
+
+  WebhooksService(
+      DeliveryContext node,
+      TargetCipher cipher,
+      CommandLog log,
+      ObjectStore objects,
+      AuthInterceptor auth) {
+    this.node = node;
+    this.cipher = cipher;
+    this.log = log;
+    this.objects = objects;
+    this.auth = auth;
+  }
+
+  @Override
+  public void set(SetWebhookRequest request, StreamObserver<Webhook> observer) {
+    Calls.answer(observer, () -> set(request));
+  }
+
+  private Webhook set(SetWebhookRequest request) {
+    String name = WebhookRequests.name(request.getName());
+    Calls.awaitBarrier(log.readBarrier());
+    WebhookConfig old =
+        Objects.requireNonNullElse(node.find(name), WebhookRecord.getDefaultInstance()).getConfig();
+    require(request.hasTarget() || old.hasSettings(), "a new webhook needs a URL");
+    WebhookConfig config = request.hasTarget() ? cipher.encrypt(request.getTarget()) : old;
+    WebhookSettings settings =
+        WebhookRequests.settings(request.getSettings(), old.getSettings(), config.getOrigin());
+    requireNoRule(
+        name,
+        bucket -> !WebhookRows.accepts(settings, bucket),
+        "it needs the type events and a bucket prefix that matches");
+    propose(
+        WebhookCommand.newBuilder().setName(name).setSet(config.toBuilder().setSettings(settings)));
+    return describe(latest(name));
+  }
+
+  @Override
+  public void list(ListWebhooksRequest request, StreamObserver<ListWebhooksResponse> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Calls.awaitBarrier(log.readBarrier());
+          ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
+          node.read(WebhookRows::active)
+              .forEach(webhook -> response.addWebhooks(describe(webhook)));
+          return response.build();
+        });
+  }
+
+  @Override
+  public void remove(WebhookName request, StreamObserver<Webhook> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          WebhookRecord webhook = latest(request.getName());
+          if (webhook.getConfig().getSettings().getType() == WebhookType.EVENTS) {
+            requireNoRule(
+                webhook.getName(),
+                _ -> true,
+                "remove its rule first with 'trivet bucket events rm'");
+          }
+          propose(WebhookCommand.newBuilder().setName(webhook.getName()).setRemove(true));
+          return describe(webhook);
+        });
+  }
+
+  @Override
+  public void test(WebhookName request, StreamObserver<Webhook> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Calls.acquire(tests, 1);
+          try {
+            return test(latest(request.getName()));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
+          } finally {
+            tests.release();
+          }
+        });
+  }
+
+  private Webhook test(WebhookRecord webhook) throws InterruptedException {
+    ClusterStatusResponse status = node.status().get();
+    Payload payload =
+        switch (webhook.getConfig().getSettings().getType()) {
+          case HEARTBEAT -> Payload.HEARTBEAT;
+          case EVENTS -> EventMessages.test(status.getClockMillis());
+          default -> AlertMessages.of(webhook, AlertMessages.Change.TEST, status);
+        };
+    String error = node.sender().send(webhook.getConfig(), payload);
+    if (!error.isEmpty()) {
+      throw ErrorCode.WEBHOOK_FAILED.exception(
+          "%s failed to call webhook %s: %s"
+              .formatted(status.getAnsweringMember(), webhook.getName(), error));
+    }
+    // A receiver may accept the test and still reject a queued event.
+    if (WebhookRows.queued(webhook) == 0) {
+      node.recordResult(webhook, "");
+    }
+    return describe(latest(webhook.getName()));
+  }
+
+  @Override
+  public void dismiss(WebhookName request, StreamObserver<Webhook> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          String name = latest(request.getName()).getName();
+          propose(WebhookCommand.newBuilder().setName(name).setDismiss(true));
+          return describe(latest(name));
+        });
+  }
+
+  @Override
+  public void skip(WebhookName request, StreamObserver<BucketEvent> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          WebhookRecord webhook;
+          BucketEvent oldest;
+          try (ReadView view = objects.view()) {
+            webhook = existing(view, request.getName());
+            require(
+                WebhookRows.queued(webhook) > 0 && !webhook.getError().isEmpty(),
+                "webhook " + webhook.getName() + " has no event that failed");
+            oldest = WebhookRows.event(view, webhook, webhook.getHead());
+          }
+          node.record(
+              webhook, WebhookProgress.newBuilder().setHead(webhook.getHead() + 1).setError(""));
+          return oldest;
+        });
+  }
+
+  @Override
+  public void getEventRules(BucketEventRules request, StreamObserver<BucketEventRules> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          try (ReadView view = objects.view()) {
+            objects
+                .access(view, requester(view))
+                .requireRead(ObjectQueries.requireBucket(view, request.getBucket()));
+            return EventRules.read(view, request.getBucket());
+          }
+        });
+  }
+
+  /** Apply checks the caller's rights. */
+  @Override
+  public void setEventRules(BucketEventRules request, StreamObserver<BucketEventRules> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Requester requester;
+          try (ReadView view = objects.view()) {
+            requester = requester(view);
+          }
+          return EventRules.replace(
+              objects.writer(requester), request.getBucket(), request.getRulesList());
+        });
+  }
+
+  private Requester requester(Rows rows) {
+    return new Requester(auth.caller().storage(rows).caller(), List.of());
+  }
+
+  /**
+   * A rule that is added meanwhile escapes this check, and its first event then causes a finding.
+   */
+  private void requireNoRule(String webhook, Predicate<String> buckets, String advice) {
+    try (ReadView view = node.store().view()) {
+      String bucket = BucketEvents.firstUsing(view, webhook, buckets);
+      require(
+          bucket == null,
+          "bucket " + bucket + " sends events to webhook " + webhook + "; " + advice);
+    }
+  }
+
+  private WebhookRecord latest(String name) {
+    Calls.awaitBarrier(log.readBarrier());
+    return node.read(rows -> existing(rows, name));
+  }
+
+  private static WebhookRecord existing(Rows rows, String name) {
+    WebhookRecord webhook = WebhookRows.find(rows, WebhookRequests.name(name));
+    if (webhook == null) {
+      throw ErrorCode.WEBHOOK_NOT_FOUND.exception("no webhook '" + name.strip() + "'");
+    }
+    return webhook;
+  }
+
+  private void propose(WebhookCommand.Builder command) {
+    var _ =
+        Calls.accepted(Calls.await(log.propose(Command.newBuilder().setWebhook(command).build())));
+  }
+
+  private static Webhook describe(WebhookRecord webhook) {
+    WebhookSettings settings = webhook.getConfig().getSettings();
+    return Webhook.newBuilder()
+        .setName(webhook.getName())
+        .setSettings(settings)
+        .setOrigin(webhook.getConfig().getOrigin())
+        .setError(webhook.getError())
+        .setFailingSinceMillis(webhook.getFailingSinceMillis())
+        .setQueuedEvents(WebhookRows.queued(webhook))
+        .setDroppedEvents(webhook.getDroppedEvents())
+        .setArn(settings.getType() == WebhookType.EVENTS ? EventRules.arnOf(webhook.getName()) : "")
+        .build();
+  }
+}

@@ -1,0 +1,115 @@
+package dev.trivet.peer.internal.frames;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.frames.Transport;
+import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.NotYetConnectedException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A socket that has left its event loop. It has its own descriptor, so closing the Netty channel
+ * does not affect it. Takes only direct buffers. Confined to one thread, except for {@link
+ * #shutdown}.
+ */
+final class DetachedSocket implements Transport, AutoCloseable {
+  static final short READABLE = 1;
+  static final short WRITABLE = 4;
+
+  private static final Logger LOG = LoggerFactory.getLogger(DetachedSocket.class);
+  private static final MethodHandle DUP =
+      function("dup", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+  private static final MethodHandle POLL =
+      function(
+          "poll",
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_INT,
+              ValueLayout.ADDRESS,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT));
+
+  private final Socket socket;
+
+  /** A {@code struct pollfd}: the descriptor, the wanted events and the returned events. */
+  private final MemorySegment pollFd = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG);
+
+  /** Must run on the event loop of the channel, which must be open. */
+  DetachedSocket(UnixChannel channel) {
+    int descriptor;
+    try {
+      descriptor = (int) DUP.invokeExact(channel.fd().intValue());
+    } catch (Throwable e) {
+      throw new IllegalStateException("failed to call dup", e);
+    }
+    if (descriptor < 0) {
+      throw ErrorCode.TOO_MANY_REQUESTS.exception("the node has no free file descriptor");
+    }
+    socket = new Socket(descriptor);
+    pollFd.set(ValueLayout.JAVA_INT, 0, descriptor);
+  }
+
+  @SuppressWarnings("restricted")
+  private static MethodHandle function(String name, FunctionDescriptor signature) {
+    Linker linker = Linker.nativeLinker();
+    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), signature);
+  }
+
+  @Override
+  public int read(ByteBuffer target) throws IOException {
+    int count = socket.recv(target, target.position(), target.limit());
+    target.position(target.position() + Math.max(0, count));
+    return count;
+  }
+
+  @Override
+  public int write(ByteBuffer source) throws IOException {
+    int count = socket.send(source, source.position(), source.limit());
+    source.position(source.position() + count);
+    return count;
+  }
+
+  /** Waits until the socket is ready for an event, or has failed. */
+  void await(short event, long deadlineNanos) throws SocketTimeoutException {
+    pollFd.set(ValueLayout.JAVA_SHORT, Integer.BYTES, event);
+    int ready;
+    do {
+      int millis = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+      if (millis <= 0) {
+        throw new SocketTimeoutException("the client is unresponsive");
+      }
+      try {
+        ready = (int) POLL.invokeExact(pollFd, 1L, millis);
+      } catch (Throwable e) {
+        throw new IllegalStateException("failed to call poll", e);
+      }
+    } while (ready <= 0);
+  }
+
+  /** Ends the connection and wakes its thread. */
+  synchronized void shutdown() {
+    try {
+      socket.shutdown();
+    } catch (IOException | NotYetConnectedException e) {
+      LOG.debug(
+          getMarker("DetachedSocket.already-ended"), "a framed connection had already ended", e);
+    }
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    socket.close();
+  }
+}
