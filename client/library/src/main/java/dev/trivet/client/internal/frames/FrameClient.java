@@ -5,6 +5,7 @@ import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.Logins;
 import dev.trivet.client.internal.rpc.Tokens;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.CallOptions;
@@ -184,7 +185,7 @@ public final class FrameClient implements AutoCloseable {
             return List.of();
           }
         },
-        task -> Thread.ofVirtual().name("trivet-resolve").start(task));
+        task -> BackgroundThreads.named("trivet-resolve").start(task));
   }
 
   private @Nullable SSLEngine engine(Endpoint endpoint) throws SSLException {

@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.frames;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.RangeRead;
 import dev.trivet.proto.layout.HolderAddress;
@@ -45,7 +46,7 @@ final class HolderRoutes {
    */
   List<String> holders(int partition, String source) {
     if (System.nanoTime() - dueNanos >= 0 && isRefreshing.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("trivet-holders").start(() -> refresh(source));
+      BackgroundThreads.named("trivet-holders").start(() -> refresh(source));
     }
     return isEmpty()
         ? List.of()

@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.frames;
 
 import dev.trivet.client.internal.routing.NearestNode;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.nio.ByteBuffer;
@@ -175,7 +176,7 @@ public final class NearestCalls {
     if (due != null
         && System.nanoTime() - due > 0
         && avoided.replace(endpoint, due, System.nanoTime() + AVOID_FAILING.toNanos())) {
-      Thread.ofVirtual().name("trivet-frames-probe").start(() -> probe(endpoint));
+      BackgroundThreads.named("trivet-frames-probe").start(() -> probe(endpoint));
     }
     return due == null;
   }

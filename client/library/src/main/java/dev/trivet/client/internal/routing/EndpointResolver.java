@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.routing;
 
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * unknown, because a node may get its DNS name late. A name keeps its last addresses if a lookup
  * fails.
  *
- * <p>Confined to the channel's synchronization context; lookups run on virtual threads.
+ * <p>Confined to the channel's synchronization context; lookups run on their own threads.
  */
 final class EndpointResolver extends NameResolver {
   /** "host:port" as it was configured. */
@@ -38,7 +39,7 @@ final class EndpointResolver extends NameResolver {
   private final @Nullable MemberDiscovery discovery;
   private final SynchronizationContext context;
   private final ScheduledExecutorService timer;
-  private final Executor lookups = task -> Thread.ofVirtual().name("trivet-resolve").start(task);
+  private final Executor lookups = task -> BackgroundThreads.named("trivet-resolve").start(task);
   private Listener2 listener = new NoListener();
   private final Map<Endpoint, List<SocketAddress>> known = new HashMap<>();
   private @Nullable ScheduledHandle next;

@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.routing;
 
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.proto.etcd.ClusterGrpc;
 import dev.trivet.proto.etcd.MemberListRequest;
 import dev.trivet.proto.etcd.MemberListResponse;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A client with one endpoint stays with that node for as long as it is a member.
  * </ul>
  *
- * <p>Confined to its virtual thread, except for the volatile fields.
+ * <p>Confined to its own thread, except for the volatile fields.
  */
 public final class MemberDiscovery {
   /** Passes an instance to the channel's resolver. */
@@ -72,7 +73,7 @@ public final class MemberDiscovery {
 
   /** Starts after a delay, so that short commands send no extra request. Ends with the channel. */
   public void start(ManagedChannel connection) {
-    Thread.ofVirtual().name("trivet-members").start(() -> run(connection));
+    BackgroundThreads.named("trivet-members").start(() -> run(connection));
   }
 
   /** The endpoints to use besides the configured ones. */

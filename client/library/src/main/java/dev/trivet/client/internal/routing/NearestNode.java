@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.routing;
 
 import com.google.protobuf.Empty;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.ObjectsGrpc;
 import io.grpc.CallOptions;
@@ -156,7 +157,7 @@ public final class NearestNode implements ClientInterceptor {
         && !hint.address().isEmpty()
         && nextProbeNanos.compareAndSet(due, now + interval)) {
       intervalNanos = Math.min(2 * interval, INTERVAL.toNanos());
-      Thread.ofVirtual().name("trivet-nearest").start(() -> probe(now + interval));
+      BackgroundThreads.named("trivet-nearest").start(() -> probe(now + interval));
     }
   }
 
