@@ -1,12 +1,12 @@
 package dev.trivet.mount.internal.requests;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.files.internal.CreationMask;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
-import dev.trivet.mount.posix.PosixAcl;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
@@ -156,11 +156,7 @@ final class NameRequests {
   /** Applies the directory's default ACL, or else the umask, which the kernel leaves to us. */
   private static MakeNode.Builder masked(
       FileSystem files, Request request, MakeNode.Builder node, int umask) {
-    ByteString stored = files.xattrs(request.node()).get(PosixAcl.DEFAULT);
-    PosixAcl inherited = stored == null ? null : PosixAcl.parse(stored);
-    return inherited == null
-        ? node.setMode(node.getMode() & ~(umask & 0777))
-        : inherited.passOnTo(node);
+    return CreationMask.apply(files, request.node(), node, umask);
   }
 
   /** Starts the response with a name of the request's directory, and returns it. */

@@ -1,0 +1,56 @@
+package dev.trivet.nio;
+
+import dev.trivet.client.TrivetClient;
+import dev.trivet.nio.internal.VolumeProvider;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.util.Map;
+
+/**
+ * Opens a volume as a {@link FileSystem}.
+ *
+ * <pre>{@code
+ * try (FileSystem volume = TrivetFileSystems.open(client, "data")) {
+ *   Files.writeString(volume.getPath("/greeting"), "hello");
+ * }
+ * }</pre>
+ *
+ * <p>The file system counts as a mount: it holds the volume until it is closed, exclusively unless
+ * the volume is shared. Changes are durable after {@link java.nio.channels.FileChannel#force}, and
+ * after the file system is closed. It is thread-safe.
+ *
+ * <p>{@link java.nio.file.FileSystems#newFileSystem(java.net.URI, Map)} opens one without a client,
+ * from a URI such as {@code trivet://host1:2379,host2:2379/data}.
+ */
+public final class TrivetFileSystems {
+  private TrivetFileSystems() {}
+
+  /** As {@link #open(TrivetClient, String, Map)}, with the default options. */
+  public static FileSystem open(TrivetClient client, String volume) throws IOException {
+    return open(client, volume, Map.of());
+  }
+
+  /**
+   * Opens an existing volume, or a snapshot for reading. The options are:
+   *
+   * <ul>
+   *   <li>{@code timeout}: how long a call waits for the cluster, as a {@link java.time.Duration}
+   *       or a text such as {@code 30s}. The default is one minute.
+   *   <li>{@code wait}: how long to wait for a volume that is mounted elsewhere. The default is 20
+   *       seconds, which outlasts the session of a process that has died.
+   *   <li>{@code uid} and {@code gid}: the owner of new files. The default is their directory's.
+   *   <li>{@code umask}: an {@code Integer} or an octal text. The default is {@code 022}.
+   *   <li>{@code holder}: what operators see as the volume's user.
+   * </ul>
+   *
+   * @param client owned by the caller, which closes it after the file system
+   * @param volume {@code NAME}, {@code NAME@SNAPSHOT}, or {@code NAME@now} for a temporary snapshot
+   * @throws IllegalArgumentException if an option is unknown or malformed
+   * @throws IOException if the volume is missing, in use or unreachable. Its cause is then a {@link
+   *     dev.trivet.errors.TrivetException}
+   */
+  public static FileSystem open(TrivetClient client, String volume, Map<String, ?> options)
+      throws IOException {
+    return VolumeProvider.installed().open(client, volume, options);
+  }
+}

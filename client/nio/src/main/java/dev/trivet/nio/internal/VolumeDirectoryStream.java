@@ -1,0 +1,70 @@
+package dev.trivet.nio.internal;
+
+import static com.google.common.base.Preconditions.checkState;
+
+import com.google.common.collect.AbstractIterator;
+import com.google.protobuf.ByteString;
+import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.nio.internal.vfs.NameCodec;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** Lists a directory in the order of its names' bytes, one page at a time. */
+final class VolumeDirectoryStream implements DirectoryStream<Path> {
+  private final VolumePath path;
+  private final long directory;
+  private final DirectoryStream.Filter<? super Path> filter;
+  private final AtomicBoolean isIterated = new AtomicBoolean();
+  private volatile boolean isClosed;
+
+  VolumeDirectoryStream(
+      VolumePath path, long directory, DirectoryStream.Filter<? super Path> filter) {
+    this.path = path;
+    this.directory = directory;
+    this.filter = filter;
+  }
+
+  @Override
+  public Iterator<Path> iterator() {
+    checkState(!isClosed, "the directory stream is closed");
+    checkState(!isIterated.getAndSet(true), "a directory stream has only one iterator");
+    return new Entries();
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+  }
+
+  private final class Entries extends AbstractIterator<Path> {
+    private Iterator<DirectoryName> page = Collections.emptyIterator();
+    private ByteString last = ByteString.EMPTY;
+
+    @Override
+    protected @Nullable Path computeNext() {
+      try {
+        while (!isClosed && (page.hasNext() || turnPage())) {
+          last = page.next().name();
+          Path entry = path.resolve(NameCodec.decode(last));
+          if (filter.accept(entry)) {
+            return entry;
+          }
+        }
+        return endOfData();
+      } catch (IOException e) {
+        throw new DirectoryIteratorException(e);
+      }
+    }
+
+    private boolean turnPage() throws IOException {
+      page = path.getFileSystem().inodes.list(path.toString(), directory, last).iterator();
+      return page.hasNext();
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package dev.trivet.nio.internal.vfs;
+
+import static com.google.common.base.Preconditions.checkState;
+import static org.slf4j.MarkerFactory.getMarker;
+
+import com.google.common.base.Throwables;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.errors.ErrorCode;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a program's calls on platform threads, so that it can stop waiting for them. The core waits
+ * through an outage of any length, and an interrupt in a commit would fence the session.
+ *
+ * <p>A call whose caller has left is abandoned. If it has not begun, it never does. If it has, and
+ * may change something, no later call begins until it has ended: otherwise it could overwrite their
+ * work. Thread-safe.
+ */
+final class Calls {
+  private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+  private static final int MAX_RUNNING = 32;
+
+  /** Programs clean up with the interrupt status set, and that works on a local disk. */
+  private static final long INTERRUPT_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final Executor THREADS =
+      Executors.newCachedThreadPool(
+          Thread.ofPlatform()
+              .daemon()
+              .inheritInheritableThreadLocals(false)
+              .name("trivet-files-", 1)
+              .factory());
+
+  enum Kind {
+    QUERY,
+    CHANGE,
+    /** A change that frees something, and so runs even if it is abandoned. */
+    RELEASE
+  }
+
+  interface Task<T extends @Nullable Object> {
+    T run(BooleanSupplier isAbandoned) throws IOException, InterruptedException;
+  }
+
+  /** At most one for each waiting thread, open file and lock. */
+  @GuardedBy("this")
+  private final Set<Call<?>> queued = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private int running;
+
+  /** The running changes that are abandoned. */
+  @GuardedBy("this")
+  private int abandonedChanges;
+
+  /**
+   * Runs a task and returns its result, or throws what it threw.
+   *
+   * @param undo frees a result that the caller did not wait for
+   * @throws InterruptedIOException after an interrupt, whose status stays set
+   * @throws dev.trivet.errors.TrivetException DEADLINE_EXCEEDED after the timeout
+   */
+  <T extends @Nullable Object> T run(Kind kind, Duration timeout, Task<T> task, Consumer<T> undo)
+      throws IOException {
+    Call<T> call = new Call<>(kind, task, undo);
+    submit(call);
+    if (!awaitEnd(call, timeout) && abandon(call)) {
+      String outcome = kind == Kind.QUERY ? "" : "; the call may still take effect";
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("interrupted while waiting for the cluster" + outcome);
+      }
+      throw ErrorCode.DEADLINE_EXCEEDED.exception(
+          "the cluster did not respond within " + timeout.toMillis() + " ms" + outcome);
+    }
+    if (call.result.isCompletedExceptionally()) {
+      Throwable failure = call.result.exceptionNow();
+      Throwables.throwIfInstanceOf(failure, IOException.class);
+      Throwables.throwIfUnchecked(failure);
+      throw new IOException(failure);
+    }
+    return call.result.resultNow();
+  }
+
+  /** Not with the future's methods, which make a fork-join pool start threads or run other work. */
+  private static boolean awaitEnd(Call<?> call, Duration timeout) {
+    long began = System.nanoTime();
+    long limit = TimeUnit.NANOSECONDS.convert(timeout);
+    boolean isInterrupted = false;
+    for (long waited = 0; !call.result.isDone() && waited < limit; ) {
+      LockSupport.parkNanos(call, limit - waited);
+      waited = System.nanoTime() - began;
+      if (Thread.interrupted()) {
+        isInterrupted = true;
+        limit = Math.min(limit, waited + INTERRUPT_GRACE_NANOS);
+      }
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return call.result.isDone();
+  }
+
+  private synchronized void submit(Call<?> call) {
+    queued.add(call);
+    startQueued();
+  }
+
+  @GuardedBy("this")
+  private void startQueued() {
+    while (running < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
+      Call<?> call = queued.iterator().next();
+      queued.remove(call);
+      THREADS.execute(call);
+      running++;
+      if (call.isAbandoned) {
+        abandonedChanges++;
+      }
+    }
+  }
+
+  /** Returns false if the call has ended after all. */
+  private synchronized boolean abandon(Call<?> call) {
+    if (call.result.isDone()) {
+      return false;
+    }
+    call.isAbandoned = true;
+    if (!queued.contains(call)) {
+      abandonedChanges += call.kind == Kind.QUERY ? 0 : 1;
+    } else if (call.kind != Kind.RELEASE) {
+      queued.remove(call);
+    }
+    return true;
+  }
+
+  private synchronized void ended(Call<?> call) {
+    running--;
+    if (call.isAbandoned && call.kind != Kind.QUERY) {
+      abandonedChanges--;
+    }
+    checkState(0 <= abandonedChanges && abandonedChanges <= running);
+    startQueued();
+  }
+
+  private final class Call<T extends @Nullable Object> implements Runnable {
+    final Kind kind;
+    final CompletableFuture<T> result = new CompletableFuture<>();
+
+    /** Set under the monitor of {@link Calls}, and only before the result. */
+    volatile boolean isAbandoned;
+
+    private final Thread caller = Thread.currentThread();
+    private final Task<T> task;
+    private final Consumer<T> undo;
+
+    Call(Kind kind, Task<T> task, Consumer<T> undo) {
+      this.kind = kind;
+      this.task = task;
+      this.undo = undo;
+    }
+
+    @Override
+    public void run() {
+      try {
+        T value = task.run(() -> isAbandoned);
+        synchronized (Calls.this) {
+          result.complete(value);
+        }
+        if (isAbandoned) {
+          undo.accept(value);
+        }
+      } catch (IOException | InterruptedException | RuntimeException | Error e) {
+        result.completeExceptionally(e);
+        if (isAbandoned) {
+          LOG.debug(getMarker("Calls.abandoned-call-failed"), "an abandoned call failed", e);
+        }
+      } finally {
+        ended(this);
+        LockSupport.unpark(caller);
+      }
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package dev.trivet.nio.internal.vfs;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.session.SessionCalls;
+import dev.trivet.errors.Errno;
+import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.posix.Privileges;
+import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.xattr.Xattrs;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Reads directories, and reads and changes attributes, by path. Thread-safe. */
+public final class Inodes {
+  private final Volume volume;
+
+  public Inodes(Volume volume) {
+    this.volume = volume;
+  }
+
+  /** As {@link #attributes}, but a path below a file counts as missing. */
+  public Attributes existing(String path, boolean follows) throws IOException {
+    return volume.query(path, files -> Location.ofSource(files, path, follows).existing());
+  }
+
+  public Attributes attributes(String path, boolean follows) throws IOException {
+    return volume.query(path, files -> Location.of(files, path, follows).existing());
+  }
+
+  /** Null if the last name does not exist. A link is not followed. */
+  public @Nullable Attributes find(String path) throws IOException {
+    return volume.<@Nullable Attributes>query(
+        path, files -> Location.of(files, path, false).found());
+  }
+
+  public String realPath(String path) throws IOException {
+    return volume.query(
+        path,
+        files -> {
+          Location at = Location.of(files, path, true);
+          at.existing();
+          return "/" + String.join("/", at.realNames());
+        });
+  }
+
+  /** The inode number of a directory. */
+  public long directory(String path) throws IOException {
+    try {
+      return attributes(path + "/.", true).getInode();
+    } catch (FileSystemException e) {
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      throw Errnos.of(cause) == Errno.ENOTDIR
+          ? new NotDirectoryException(path)
+          : Errnos.toException(cause, path, null);
+    }
+  }
+
+  /** The next names of a directory, in byte order. Empty at its end, or if it was removed. */
+  public List<DirectoryName> list(String path, long directory, ByteString after)
+      throws IOException {
+    try {
+      return volume.query(path, files -> files.list(directory, after));
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+
+  /** Takes inodes back from the mounts that own them, so that their changes are reported. */
+  public void recall(String path, List<Long> numbers) throws IOException {
+    if (volume.core.session().isShared()) {
+      volume.perform(
+          Calls.Kind.QUERY,
+          path,
+          files -> {
+            for (long inode : numbers) {
+              SessionCalls.ifPresent(() -> files.attributes(inode));
+            }
+          });
+    }
+  }
+
+  /** Changes anything but the size. A birth time is ignored if the cluster cannot store it. */
+  public void set(String path, boolean follows, SetAttributes.Builder change) throws IOException {
+    if (!InodeRules.storesBirthTimes(volume.core.session().featureLevel())) {
+      change.clearBirthTimeNanos();
+    }
+    volume.change(
+        path,
+        files -> {
+          Attributes file = Location.of(files, path, follows).existing();
+          if (change.hasMode() && Location.isLink(file)) {
+            throw new ErrnoException(Errno.EOPNOTSUPP);
+          }
+          volume.modify(
+              file.getInode(),
+              () -> {
+                if (change.hasUid() || change.hasGid()) {
+                  Privileges.drop(files, file.getInode(), true);
+                }
+                return files.setAttributes(change.setInode(file.getInode()).build());
+              });
+        });
+  }
+
+  public Xattrs xattrs(String path, boolean follows) throws IOException {
+    return volume.query(
+        path, files -> files.xattrs(Location.of(files, path, follows).existing().getInode()));
+  }
+
+  /** Sets an attribute of the user namespace, or removes it if the value is null. */
+  public void setXattr(String path, boolean follows, ByteString name, @Nullable ByteString value)
+      throws IOException {
+    volume.change(
+        path,
+        files -> {
+          Attributes file = Location.of(files, path, follows).existing();
+          if (!Modes.isRegular(file) && !Modes.isDirectory(file)) {
+            throw new ErrnoException(Errno.EPERM);
+          }
+          volume.modify(
+              file.getInode(),
+              () -> {
+                if (value != null) {
+                  files.setXattr(file.getInode(), name, value);
+                } else if (!files.removeXattr(file.getInode(), name)) {
+                  throw new ErrnoException(Errno.ENODATA);
+                }
+                return file;
+              });
+        });
+  }
+}

@@ -1,0 +1,62 @@
+package dev.trivet.nio.internal.vfs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.trivet.errors.TrivetException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+final class CallsTest {
+  private static final Duration SHORT = Duration.ofMillis(20);
+  private static final Duration LONG = Duration.ofHours(1);
+
+  private final Calls calls = new Calls();
+  private final CountDownLatch outage = new CountDownLatch(1);
+  private final List<String> events = new CopyOnWriteArrayList<>();
+
+  @Test
+  void nothingOvertakesAnAbandonedChangeAndOnlyReleasesOutliveTheirCallers() throws IOException {
+    assertThatThrownBy(
+            () -> calls.run(Calls.Kind.CHANGE, SHORT, _ -> stall(), _ -> events.add("undone")))
+        .hasMessageContaining("may still take effect");
+    assertThatThrownBy(() -> run(Calls.Kind.CHANGE, SHORT, "dropped"))
+        .isInstanceOf(TrivetException.class);
+    assertThatThrownBy(() -> run(Calls.Kind.RELEASE, SHORT, "released"))
+        .isInstanceOf(TrivetException.class);
+
+    outage.countDown();
+    run(Calls.Kind.QUERY, LONG, "later");
+
+    assertThat(events).containsExactly("stalled", "undone", "released", "later");
+  }
+
+  @Test
+  void anInterruptEndsTheWaitAndDoesNotReachTheTask() throws IOException {
+    Thread.currentThread().interrupt();
+
+    assertThatThrownBy(() -> calls.run(Calls.Kind.CHANGE, LONG, _ -> stall(), _ -> {}))
+        .isInstanceOf(InterruptedIOException.class);
+
+    assertThat(Thread.interrupted()).isTrue();
+    outage.countDown();
+    run(Calls.Kind.QUERY, LONG, "later");
+    assertThat(events).containsExactly("stalled", "later");
+  }
+
+  private boolean stall() throws InterruptedException {
+    outage.await();
+    return events.add("stalled");
+  }
+
+  private void run(Calls.Kind kind, Duration timeout, String event) throws IOException {
+    calls.run(kind, timeout, _ -> events.add(event), _ -> {});
+  }
+}
