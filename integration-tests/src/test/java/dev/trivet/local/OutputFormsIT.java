@@ -52,11 +52,11 @@ final class OutputFormsIT {
 
   /**
    * Commands that are not here: those that put a volume into the file system need root and stay
-   * until they are ended; one writes bytes as they are, in no form; and what they print is one path
+   * until they are ended; two write bytes as they are, in no form; and what they print is one path
    * or nothing.
    */
   private static final Set<String> ELSEWHERE =
-      Set.of("mount", "umount", "volume-plugin", "csi", "blob cat");
+      Set.of("mount", "umount", "volume-plugin", "csi", "blob cat", "volume files cat");
 
   /**
    * How a command is used. In arguments {@code @} stands for something that no other use has.
@@ -123,6 +123,17 @@ final class OutputFormsIT {
               "volume rollback",
               "undo-@ s",
               "undo-[0-9]+@before-rollback-2\n"),
+          Use.after("volume create in-@", "volume files cp", "FILE in-@:", "1\n"),
+          Use.after(
+              "volume create in-@;volume files cp FILE in-@:",
+              "volume files ls",
+              "in-@",
+              "/file\n"),
+          Use.after(
+              "volume create in-@;volume files cp FILE in-@:",
+              "volume files rm",
+              "in-@:file",
+              "1\n"),
           Use.of("volume export", "kept FILE-@", "1\n"),
           Use.after("volume export kept FILE-@", "volume import", "imported-@ FILE-@", "1\n"),
           Use.of("volume ls", "", "(?s).*kept\n.*"),
@@ -336,7 +347,7 @@ final class OutputFormsIT {
       leaves.add(name.strip());
       assertThat(command.getCommandSpec().findOption("--output") != null)
           .as("%s has the option --output", name)
-          .isEqualTo(!name.equals(" blob cat"));
+          .isEqualTo(!name.endsWith(" cat"));
     }
     command.getSubcommands().forEach((part, inner) -> collect(inner, name + " " + part, leaves));
   }

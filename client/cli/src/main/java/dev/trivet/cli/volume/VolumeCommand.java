@@ -1,5 +1,6 @@
 package dev.trivet.cli.volume;
 
+import dev.trivet.cli.internal.files.FilesCommand;
 import dev.trivet.cli.internal.output.ClaimColumn;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Parameters;
     name = "volume",
     description = "Manage volumes: replicated file systems that can be mounted.",
     subcommands = {
+      FilesCommand.class,
       VolumeSnapshotCommand.class,
       VolumeCloneCommand.class,
       VolumeRollbackCommand.class,
