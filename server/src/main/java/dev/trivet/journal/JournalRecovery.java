@@ -89,6 +89,11 @@ public final class JournalRecovery implements AutoCloseable {
     return replay;
   }
 
+  /** The form of 0.3.0, at its feature level. */
+  public void round(long nowMillis, List<Member> voters) {
+    round(nowMillis, voters, FeatureLevel.LARGE_DATA - 1);
+  }
+
   /** Starts the work that is due at this log time. Call it often, on the leader. */
   public void round(long nowMillis, List<Member> voters, int featureLevel) {
     Set<Long> voterIds = voters.stream().map(Member::id).collect(Collectors.toSet());

@@ -62,7 +62,16 @@ public final class Coordinator {
       Supplier<PartitionSizes> sizes,
       long healAfterMillis,
       long nowMillis,
-      int featureLevel) {}
+      int featureLevel) {
+    /** The form of 0.3.0, at its feature level. */
+    public Observation(
+        List<MemberView> views,
+        Supplier<PartitionSizes> sizes,
+        long healAfterMillis,
+        long nowMillis) {
+      this(views, sizes, healAfterMillis, nowMillis, FeatureLevel.LARGE_DATA - 1);
+    }
+  }
 
   /**
    * Since when a member has been reachable, or unreachable, and the epoch that it last reported.

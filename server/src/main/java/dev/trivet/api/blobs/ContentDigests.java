@@ -1,8 +1,8 @@
 package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.extents.Crc64Checksum;
 import dev.trivet.extents.io.ByteArrays;
-import dev.trivet.extents.io.Crc64Checksum;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Content;
 import dev.trivet.state.objects.Checksums;

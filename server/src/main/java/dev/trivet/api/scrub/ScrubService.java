@@ -39,6 +39,11 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
     this(local, peers, List::of, _ -> false);
   }
 
+  /** The form of 0.3.0. */
+  public ScrubService(LocalScrub local, PeerNetwork peers, Supplier<List<String>> absentHolders) {
+    this(local, peers, absentHolders, _ -> false);
+  }
+
   /**
    * @param absentHolders the names that have partitions but are not members, so that nobody checks
    *     their share

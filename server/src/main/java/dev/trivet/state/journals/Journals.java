@@ -149,6 +149,12 @@ public final class Journals {
         : nowMillis;
   }
 
+  /** The form of 0.3.0: the volume's only journal, which names no extents. */
+  public static @Nullable JournalRecord open(
+      EntryContext context, SessionRecord session, JournalVoters voters, long applied) {
+    return open(context, session, voters, applied, null, false);
+  }
+
   /**
    * Starts an epoch.
    *

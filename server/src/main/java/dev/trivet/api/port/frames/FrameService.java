@@ -1,0 +1,36 @@
+package dev.trivet.api.port.frames;
+
+import io.grpc.Attributes;
+import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
+
+/**
+ * What a port serves on framed connections. Methods may block.
+ *
+ * @deprecated remains for programs that were compiled against 0.3.0
+ */
+@Deprecated
+public interface FrameService {
+  /** This member's "name@incarnation". */
+  String identity();
+
+  /**
+   * Authenticates a new connection.
+   *
+   * @param token empty if the client sent none
+   */
+  Requests open(String token, Attributes connection);
+
+  /** Serves one connection, on its thread. */
+  interface Requests {
+    /** Called before each request. A rejection closes the connection. */
+    void authenticate();
+
+    /**
+     * Returns the response to a request.
+     *
+     * @param buffers lends a direct buffer of a given size until the response has been sent
+     */
+    ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers);
+  }
+}

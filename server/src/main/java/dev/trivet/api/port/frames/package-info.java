@@ -1,0 +1,5 @@
+/** The names that {@code peer.internal.frames} had in 0.3.0. The node does not use them. */
+@NullMarked
+package dev.trivet.api.port.frames;
+
+import org.jspecify.annotations.NullMarked;
