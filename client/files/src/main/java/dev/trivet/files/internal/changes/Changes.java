@@ -56,6 +56,9 @@ public final class Changes {
   private final SyncCounts syncs;
   private volatile boolean isWriteBehind;
 
+  /** The last accepted entry that programs have seen. Written under the cache's lock. */
+  private volatile long lastAccepted;
+
   public Changes(
       MetadataCache cache, Journal journal, Clock clock, StoredFiles store, SyncCounts syncs) {
     this.cache = cache;
@@ -233,6 +236,9 @@ public final class Changes {
       JournalEntry.Listener listener,
       Inode... changed) {
     long sequence = journal.append(operations, payload, listener);
+    if (!operations.getFirst().hasReturnInodes()) {
+      lastAccepted = sequence;
+    }
     for (Inode inode : changed) {
       checkState(ownership.owns(inode.number()), "inode %s is not owned", inode.number());
       cache.changed(inode, sequence);
@@ -367,6 +373,11 @@ public final class Changes {
   /** Backpressure for callers that do not use {@link #decide}. */
   public void awaitRoom() {
     journal.awaitRoom();
+  }
+
+  /** Whether all accepted changes are committed. Losing a grant or a return harms no program. */
+  public boolean isCommitted() {
+    return lastAccepted <= journal.committedSequence();
   }
 
   public long uncommittedEntries() {

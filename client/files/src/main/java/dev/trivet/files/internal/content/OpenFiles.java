@@ -385,7 +385,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   @Override
   public boolean isCommitted() {
     synchronized (cache) {
-      return super.isCommitted() && changes.uncommittedEntries() == 0;
+      return super.isCommitted() && changes.isCommitted();
     }
   }
 
