@@ -26,7 +26,7 @@ import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.state.journals.Journals;
-import dev.trivet.state.volumes.reads.SharedRead;
+import dev.trivet.state.volumes.internal.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.store.Table;
 import java.io.IOException;

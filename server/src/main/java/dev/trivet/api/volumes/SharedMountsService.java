@@ -16,7 +16,7 @@ import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.reads.SharedRead;
+import dev.trivet.state.volumes.internal.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;

@@ -1,7 +1,6 @@
-package dev.trivet.state.volumes.reads;
+package dev.trivet.state.volumes;
 
 import dev.trivet.proto.files.Slice;
-import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.List;
 
@@ -30,14 +29,13 @@ public final class HoleSearch {
     for (int i = 0; i < MAX_PAGES; i++) {
       List<Slice> page = VolumeQueries.slices(rows, volume, inode, at, size - at, SLICES_AT_ONCE);
       for (Slice slice : page) {
-        boolean hasData = slice.hasInline() || slice.hasExtent();
-        if (wantsHole && (slice.getOffset() > at || !hasData)) {
+        if (wantsHole && (slice.getOffset() > at || !SliceMap.hasData(slice))) {
           return new Result(at, false);
         }
-        if (!wantsHole && hasData) {
+        if (!wantsHole && SliceMap.hasData(slice)) {
           return new Result(slice.getOffset(), false);
         }
-        at = slice.getOffset() + slice.getLength();
+        at = SliceMap.end(slice);
       }
       if (page.size() < SLICES_AT_ONCE) {
         return new Result(wantsHole ? at : size, false);

@@ -1,4 +1,4 @@
-package dev.trivet.state.volumes.reads;
+package dev.trivet.state.volumes.internal.reads;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

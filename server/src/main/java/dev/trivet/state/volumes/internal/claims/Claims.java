@@ -1,4 +1,4 @@
-package dev.trivet.state.volumes;
+package dev.trivet.state.volumes.internal.claims;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.Outcome;
@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The rules for the Kubernetes claim that a volume records. Valid names are safe to print. */
-final class Claims {
+public final class Claims {
   /** The volume's row is rewritten with each of its changes. */
   private static final int MAX_BYTES = 1024;
 
@@ -17,7 +17,7 @@ final class Claims {
   private Claims() {}
 
   /** Null if the claim is valid. */
-  static @Nullable Outcome refuse(VolumeClaim claim) {
+  public static @Nullable Outcome refuse(VolumeClaim claim) {
     boolean isValid =
         claim.getSerializedSize() <= MAX_BYTES
             && NAME.matcher(claim.getNamespace()).matches()
