@@ -31,8 +31,9 @@ final class PublicTypesTest {
   }
 
   @Test
-  void everyReleasedTypeIsStillPublic() throws Exception {
-    assertThat(Sets.difference(PublicTypes.RELEASED, publicTypes())).isEmpty();
+  void everyPromisedTypeIsStillPublic() throws Exception {
+    assertThat(Sets.difference(Sets.union(PublicTypes.RELEASED, PublicTypes.API), publicTypes()))
+        .isEmpty();
   }
 
   /** The module path rejects a package that is in two jars. */
