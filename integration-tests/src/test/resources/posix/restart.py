@@ -140,6 +140,24 @@ def crashes():
             assert error.errno in (errno.ENOTCONN, errno.ECONNABORTED), error
 
 
+def crashed_owner():
+    def write_synced(descriptor, byte, count):
+        for _ in range(count):
+            os.write(descriptor, byte)
+            os.fsync(descriptor)
+
+    first = os.open("first", os.O_RDWR | os.O_CREAT)
+    write_synced(first, b"1", 10)
+    request("crash")
+    write_synced(first, b"1", 1)
+
+    # A mount that holds a lock is never resumed after a crash.
+    second = os.open("second", os.O_RDWR | os.O_CREAT)
+    fcntl.flock(second, fcntl.LOCK_EX)
+    write_synced(second, b"2", 10)
+    request("crash")
+
+
 def bypassed():
     """Another mount overwrites one open file and removes the other while the driver is away."""
     changed = os.open("changed", os.O_RDWR)
@@ -157,4 +175,4 @@ def bypassed():
 
 
 os.chdir(sys.argv[2])
-{"planned": planned, "planned_in_new_directory": planned_in_new_directory, "crashes": crashes, "bypassed": bypassed}[sys.argv[1]]()
+{"planned": planned, "planned_in_new_directory": planned_in_new_directory, "crashes": crashes, "crashed_owner": crashed_owner, "bypassed": bypassed}[sys.argv[1]]()

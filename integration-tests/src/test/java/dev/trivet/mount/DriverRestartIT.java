@@ -193,23 +193,26 @@ final class DriverRestartIT {
   void aCrashOfAnOwnerLosesNothingThatWasSynced() throws Exception {
     String volume = node.newSharedVolume(Sharing.SHARING_DELEGATED);
     try (SharingMount other = new SharingMount(node, volume)) {
-      Container container = run("crashes", volume);
+      Container container = run("crashed_owner", volume);
+      container.expect("crash");
+      // The mount counts as dirty until its checkpoint, and for a moment after it.
+      await()
+          .during(Duration.ofSeconds(2))
+          .until(() -> node.client().volumes().get(volume).getUsedBytes() == 10);
 
-      for (String state : List.of("mounted", "not mounted")) {
-        container.expect("crash");
-        // A checkpoint or a grant may still be under way, and the mount counts as dirty meanwhile.
-        await()
-            .during(Duration.ofSeconds(2))
-            .until(
-                () -> node.client().volumes().get(volume).getUsedBytes() >= "keptfirst ".length());
-        driver.destroyForcibly().waitFor();
-        driver = startServing();
-        awaitState(volume, state);
-        container.proceed();
-      }
+      driver.destroyForcibly().waitFor();
+      driver = startServing();
+      awaitState(volume, "mounted");
+      container.proceed();
+      container.expect("crash");
+      driver.destroyForcibly().waitFor();
+      driver = startServing();
+      awaitState(volume, "not mounted");
+      container.proceed();
 
       container.finish();
-      assertThat(other.content("log")).asString(UTF_8).isEqualTo("first second");
+      assertThat(other.content("first")).asString(UTF_8).isEqualTo("1".repeat(11));
+      assertThat(other.content("second")).asString(UTF_8).isEqualTo("2".repeat(10));
     }
   }
 
