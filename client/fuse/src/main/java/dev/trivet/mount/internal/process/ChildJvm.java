@@ -25,7 +25,7 @@ public final class ChildJvm {
           "-XX:+ExitOnOutOfMemoryError",
           "-XX:G1PeriodicGCInterval=30000",
           "-XX:MaxHeapFreeRatio=50",
-          "-Dslf4j.provider=" + ChildLog.class.getName(),
+          "-Dslf4j.provider=" + ChildJvm.class.getPackageName() + ".ChildLog",
           "-Dslf4j.internal.verbosity=WARN",
           // Standard output carries the reports.
           "-XX:+DisplayVMOutputToStderr",

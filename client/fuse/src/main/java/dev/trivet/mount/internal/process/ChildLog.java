@@ -1,11 +1,9 @@
 package dev.trivet.mount.internal.process;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import com.google.common.base.Throwables;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.proto.internal.mount.LogEvent;
-import java.util.Base64;
+import java.io.Closeable;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.IMarkerFactory;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.event.Level;
 import org.slf4j.helpers.BasicMarkerFactory;
@@ -30,9 +27,11 @@ import org.slf4j.spi.SLF4JServiceProvider;
  * own provider would open its log files a second time.
  *
  * <p>Logging never waits: while the queue is full, events are counted and dropped.
+ *
+ * <p>No other class may load this one: an application may have SLF4J 1.7, which lacks its
+ * interface. The child then logs as the application does.
  */
 public final class ChildLog implements SLF4JServiceProvider {
-  private static final String PREFIX = "trivet-log ";
   private static final int MAX_EVENTS = 256;
   private static final int MAX_MESSAGE_CHARS = 64 << 10;
 
@@ -41,35 +40,6 @@ public final class ChildLog implements SLF4JServiceProvider {
 
   /** For SLF4J. */
   public ChildLog() {}
-
-  /** In the parent: logs a line of the child, or returns false if it is other output. */
-  static boolean replay(String line) {
-    if (!line.startsWith(PREFIX)) {
-      return false;
-    }
-    try {
-      LogEvent event =
-          LogEvent.parseFrom(Base64.getDecoder().decode(line.substring(PREFIX.length())));
-      var entry =
-          LoggerFactory.getLogger(event.getLogger()).atLevel(Level.valueOf(event.getLevel()));
-      if (!event.getEventId().isEmpty()) {
-        entry = entry.addMarker(getMarker(event.getEventId()));
-      }
-      entry.log("{}", event.getMessage());
-      return true;
-    } catch (InvalidProtocolBufferException | IllegalArgumentException _) {
-      // The JVM has written into the middle of the line.
-      return false;
-    }
-  }
-
-  /** In the child, before it exits: waits briefly until the events are written. */
-  static void finish() throws InterruptedException {
-    if (LoggerFactory.getILoggerFactory() instanceof Sender sender) {
-      sender.writer.shutdown();
-      var _ = sender.writer.awaitTermination(5, TimeUnit.SECONDS);
-    }
-  }
 
   @Override
   public ILoggerFactory getLoggerFactory() {
@@ -94,7 +64,7 @@ public final class ChildLog implements SLF4JServiceProvider {
   @Override
   public void initialize() {}
 
-  private static final class Sender implements ILoggerFactory {
+  private static final class Sender implements ILoggerFactory, Closeable {
     private final AtomicLong dropped = new AtomicLong();
     private final ExecutorService writer =
         new ThreadPoolExecutor(
@@ -111,12 +81,19 @@ public final class ChildLog implements SLF4JServiceProvider {
       return new ForwardingLogger(name, this);
     }
 
+    /** Waits briefly until the events are written. */
+    @Override
+    public void close() {
+      writer.shutdown();
+      var _ = Uninterruptibles.awaitTerminationUninterruptibly(writer, 5, TimeUnit.SECONDS);
+    }
+
     void send(LogEvent event) {
       writer.execute(() -> write(event));
     }
 
     private void write(LogEvent event) {
-      System.err.println(PREFIX + Base64.getEncoder().encodeToString(event.toByteArray()));
+      System.err.println(LogLines.encode(event));
       long count = dropped.getAndSet(0);
       if (count > 0) {
         System.err.println(count + " log events were dropped");

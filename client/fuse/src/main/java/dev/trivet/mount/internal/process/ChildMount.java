@@ -179,7 +179,7 @@ public final class ChildMount implements ServedMount {
     try (BufferedReader lines = process.errorReader()) {
       String line;
       while ((line = lines.readLine()) != null) {
-        if (!ChildLog.replay(line)) {
+        if (!LogLines.replay(line)) {
           output.accumulateAndGet(
               line, (all, next) -> all.length() < MAX_OUTPUT_CHARS ? all + "\n" + next : all);
           LOG.warn(

@@ -8,12 +8,14 @@ import dev.trivet.metrics.MetricsPage;
 import dev.trivet.proto.internal.mount.MountOrder;
 import dev.trivet.proto.internal.mount.MountQuery;
 import dev.trivet.proto.internal.mount.MountReport;
+import java.io.Closeable;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.function.Function;
+import org.slf4j.LoggerFactory;
 
 /** The life of the child: it mounts, responds to its parent, and exits when the mount has ended. */
 public final class ParentLink {
@@ -35,7 +37,9 @@ public final class ParentLink {
     int exitCode = 1;
     try {
       new ParentLink().serve(opener);
-      ChildLog.finish();
+      if (LoggerFactory.getILoggerFactory() instanceof Closeable log) {
+        log.close();
+      }
       exitCode = 0;
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       System.err.print(Throwables.getStackTraceAsString(e));
