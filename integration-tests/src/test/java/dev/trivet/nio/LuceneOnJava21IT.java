@@ -1,5 +1,6 @@
 package dev.trivet.nio;
 
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -11,6 +12,7 @@ import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -38,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LuceneOnJava21IT {
   private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
   private static final String JARS =
-      "{trivet,grpc,netty,protobuf,proto,guava,failureaccess,gson,perfmark,slf4j}-*.jar";
+      "{grpc,netty,protobuf,proto,guava,failureaccess,gson,perfmark,slf4j}-*.jar";
 
   @TempDir private Path directory;
 
@@ -63,6 +65,10 @@ final class LuceneOnJava21IT {
       }
 
       try (FileSystem volume = TrivetFileSystems.open(client, "search", Map.of("wait", "2m"))) {
+        // On a shared volume, the program's lock lasts until its lease has lapsed.
+        try (FileChannel lock = FileChannel.open(volume.getPath("/index/write.lock"), WRITE)) {
+          lock.lock().release();
+        }
         verify(volume.getPath("/"));
       }
       Path mountpoint = directory.resolve("mounted");
@@ -109,6 +115,12 @@ final class LuceneOnJava21IT {
 
   /** Copies the program to where any user can read it. */
   private void install() throws Exception {
+    for (String module : List.of("proto", "client/library", "client/files", "client/nio")) {
+      Process copy =
+          new ProcessBuilder("cp", "-r", "../" + module + "/target/classes", directory.toString())
+              .start();
+      assertThat(copy.waitFor()).as(module).isZero();
+    }
     Path lib = Files.createDirectory(directory.resolve("lib"));
     try (DirectoryStream<Path> jars =
         Files.newDirectoryStream(Path.of("../deploy/target/trivet/lib"), JARS)) {
@@ -138,7 +150,7 @@ final class LuceneOnJava21IT {
             "-Xmx64m",
             "-Djdk.virtualThreadScheduler.maxPoolSize=1",
             "-cp",
-            "lib/*",
+            "classes:lib/*",
             "Indexer.java",
             "trivet://" + String.join(",", cluster.endpoints()) + "/search")
         .directory(directory.toFile())
