@@ -218,7 +218,7 @@ public final class ClientApi implements AutoCloseable {
     KeyCalls calls = new KeyCalls(keys, leases, authInterceptor);
     AuthService auth = new AuthService(patient, floors.store(), headers, authentication);
     CopyGuard copies =
-        new CopyGuard(
+        CopyGuard.batched(
             unsigned,
             floors.membership(),
             floors.store(),

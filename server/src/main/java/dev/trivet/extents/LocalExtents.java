@@ -203,6 +203,20 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     return space;
   }
 
+  /** How many extents are here. Lists every partition's directory, so it is slow. */
+  public int count() {
+    int[] count = {0};
+    try {
+      for (int partition = 0; partition < Layout.PARTITIONS; partition++) {
+        var _ =
+            files.listIntact(partition, Long.MAX_VALUE, id -> count[0] += isArriving(id) ? 0 : 1);
+      }
+    } catch (IOException e) {
+      throw Disk.failure("counting the extents", e);
+    }
+    return count[0];
+  }
+
   /** The number of extents whose file failed a check and has not been replaced. */
   public int damagedCount() {
     return setAside.size();

@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalHoldersGrpc;
 import dev.trivet.proto.journal.JournalPosition;
@@ -27,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -72,17 +74,32 @@ public final class JournalRecovery implements AutoCloseable {
       Executors.newFixedThreadPool(
           THREADS, Thread.ofPlatform().name("journal-recovery-", 0).daemon().factory());
 
+  /** The form of 0.3.0. An entry that names an extent waits for a leader that can check it. */
+  public JournalRecovery(
+      CommandLog log, PeerNetwork peers, Supplier<AppliedJournals> applied, HolderService local) {
+    this(log, peers, applied, local, _ -> false);
+  }
+
   public JournalRecovery(
       CommandLog log,
       PeerNetwork peers,
       Supplier<AppliedJournals> applied,
       HolderService local,
       NamedExtents extents) {
+    this(log, peers, applied, local, extents::areStored);
+  }
+
+  private JournalRecovery(
+      CommandLog log,
+      PeerNetwork peers,
+      Supplier<AppliedJournals> applied,
+      HolderService local,
+      Predicate<List<Slice>> areStored) {
     this.log = log;
     this.peers = peers;
     this.applied = applied;
     this.local = local;
-    this.replay = new JournalReplay(this::commit, extents::areStored);
+    this.replay = new JournalReplay(this::commit, areStored);
   }
 
   public JournalReplay replay() {

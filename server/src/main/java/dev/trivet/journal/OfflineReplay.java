@@ -8,6 +8,7 @@ import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import dev.trivet.state.volumes.Mutations;
@@ -39,6 +40,21 @@ public final class OfflineReplay {
   }
 
   /**
+   * The form of 0.3.0, which cannot look for extents.
+   *
+   * @throws IOException before any change, if a journal may name extents (feature level 7)
+   */
+  public static LogPosition closeAll(StateMachine state, LogPosition last, Segments segments)
+      throws IOException {
+    try (ReadView view = state.store().view()) {
+      if (Journals.unclosed(view).stream().anyMatch(JournalRecord::hasExtentTerms)) {
+        throw new IOException("a journal may name extents: pass this node's name and extents");
+      }
+    }
+    return closeAll(state, last, segments, "", _ -> false);
+  }
+
+  /**
    * Applies further entries to the store, which are in no log.
    *
    * @param last the position of the log's last entry
@@ -64,13 +80,6 @@ public final class OfflineReplay {
     return replay.last;
   }
 
-  private boolean belongsToOthers(ExtentId id, String self) {
-    try (ReadView view = state.store().view()) {
-      Partition partition = Layout.partitionIn(view, id.partition());
-      return partition != null && !partition.holders().contains(self);
-    }
-  }
-
   private void closeAll(Segments segments, NamedExtents extents) throws IOException {
     Supplier<AppliedJournals> applied = AppliedJournals.following(state.store());
     JournalHolder holder = new JournalHolder(segments, applied);
@@ -87,6 +96,13 @@ public final class OfflineReplay {
           sweep();
         }
       }
+    }
+  }
+
+  private boolean belongsToOthers(ExtentId id, String self) {
+    try (ReadView view = state.store().view()) {
+      Partition partition = Layout.partitionIn(view, id.partition());
+      return partition != null && !partition.holders().contains(self);
     }
   }
 

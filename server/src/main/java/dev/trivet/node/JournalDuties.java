@@ -18,6 +18,7 @@ import dev.trivet.replicate.server.Replica;
 import dev.trivet.store.Store;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,16 +38,24 @@ public final class JournalDuties implements AutoCloseable {
   private final JournalRecovery recovery;
   private final PeriodicTask periodicTask = new PeriodicTask("journals", ROUND, this::round);
 
+  /** The form of 0.3.0. An entry that names a new extent waits for a leader that can check it. */
+  public JournalDuties(Replica replica, Store store, PeerNetwork peers, Segments segments) {
+    this(replica, store, peers, segments, new NamedExtents(store, _ -> Map.of()));
+  }
+
   public JournalDuties(
       Replica replica, Store store, PeerNetwork peers, Segments segments, ExtentStorage extents) {
+    this(replica, store, peers, segments, new NamedExtents(store, extents::sizes));
+  }
+
+  private JournalDuties(
+      Replica replica, Store store, PeerNetwork peers, Segments segments, NamedExtents extents) {
     this.replica = replica;
     this.segments = segments;
     this.applied = AppliedJournals.following(store);
     this.holder = new JournalHolder(segments, applied);
     this.service = new HolderService(holder, applied, replica);
-    this.recovery =
-        new JournalRecovery(
-            replica, peers, applied, service, new NamedExtents(store, extents::sizes));
+    this.recovery = new JournalRecovery(replica, peers, applied, service, extents);
   }
 
   public HolderService service() {

@@ -248,7 +248,8 @@ public final class Node implements AutoCloseable {
     duties.start();
     journals.start();
     closer.add(RootPasswordReset.task(folder, replica, store)).start();
-    CopyGuard copies = new CopyGuard(replica, replica, store, channels, localExtents::presentAmong);
+    CopyGuard copies =
+        CopyGuard.batched(replica, replica, store, channels, localExtents::presentAmong);
     closer.add(new Admissions(replica, replica, copies, store)).start();
     closer
         .add(

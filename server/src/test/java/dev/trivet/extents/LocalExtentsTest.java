@@ -58,6 +58,16 @@ final class LocalExtentsTest {
   }
 
   @Test
+  void theCountFollowsWritesAndDeletions() throws IOException {
+    LocalExtents local = open();
+    Bytes.store(local, ID, new byte[1]);
+    Bytes.store(local, new ExtentId(-1, -1), new byte[1]);
+    assertThat(local.count()).isEqualTo(2);
+    local.delete(ID);
+    assertThat(local.count()).isEqualTo(1);
+  }
+
+  @Test
   void aLargeFileIsTheSameHoweverItsBytesArrive() throws IOException {
     byte[] payload = Bytes.random(new Random(1), (9 << 20) + 5);
     LocalExtents local = open();

@@ -147,7 +147,7 @@ final class JournalMachine {
 
   @Nullable JournalRecord unclosed(JournalRecord opened) {
     try (ReadView view = store.view()) {
-      return Journals.unclosed(view, opened.getVolumeId()).stream().findFirst().orElse(null);
+      return Journals.allUnclosed(view, opened.getVolumeId()).stream().findFirst().orElse(null);
     }
   }
 

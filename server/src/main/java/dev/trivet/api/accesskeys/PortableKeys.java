@@ -22,10 +22,30 @@ import java.util.function.UnaryOperator;
  * reach the log.
  */
 public final class PortableKeys {
-  private final SecretKeys secretKeys;
+  private final UnaryOperator<AccessKeyRecord> portable;
+  private final UnaryOperator<AccessKeyRecord> protect;
 
   public PortableKeys(SecretKeys secretKeys) {
-    this.secretKeys = secretKeys;
+    this(secretKeys::portable, secretKeys::protect);
+  }
+
+  private PortableKeys(
+      UnaryOperator<AccessKeyRecord> portable, UnaryOperator<AccessKeyRecord> protect) {
+    this.portable = portable;
+    this.protect = protect;
+  }
+
+  /** Passes keys on as they are stored, but rejects the restore of one that it should encrypt. */
+  public static PortableKeys withUnknownSecret() {
+    return new PortableKeys(
+        UnaryOperator.identity(),
+        key -> {
+          if (SecretKeys.isImported(key) && key.getFingerprint().isEmpty()) {
+            throw ErrorCode.INVALID_ARGUMENT.exception(
+                "this service has no secret file to protect imported access key " + key.getId());
+          }
+          return key;
+        });
   }
 
   /** Passes on the parts of one backup, with its imported keys made portable. */
@@ -51,13 +71,13 @@ public final class PortableKeys {
 
   /** The same for rows of the cluster's section. */
   public RowChunk restored(RowChunk rows) {
-    return mapKeys(rows, secretKeys::protect);
+    return mapKeys(rows, protect);
   }
 
   private BackupPart exported(BackupPart part) {
     RowChunk rows = parse(RowChunk.parser(), part.getChunk().getRows());
     BackupPart.Builder changed = part.toBuilder();
-    changed.getChunkBuilder().setRows(mapKeys(rows, secretKeys::portable).toByteString());
+    changed.getChunkBuilder().setRows(mapKeys(rows, portable).toByteString());
     return changed.build();
   }
 

@@ -69,7 +69,7 @@ final class BlockedJournals {
     List<JournalRecord> sealed;
     try (ReadView view = store.view()) {
       sealed =
-          Journals.unclosed(view, VolumeView.requireVolume(view, request.getVolume()).getId())
+          Journals.allUnclosed(view, VolumeView.requireVolume(view, request.getVolume()).getId())
               .stream()
               .filter(journal -> journal.getState() == JournalRecord.State.SEALED)
               .toList();

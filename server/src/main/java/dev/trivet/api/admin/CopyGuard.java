@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,14 +53,40 @@ public final class CopyGuard {
   private volatile @Nullable ExtentId resumeAfter;
 
   /**
+   * A guard that asks this node's disk about many extents at once.
+   *
    * @param presentAmong selects the extents that this node's disk holds
    */
-  public CopyGuard(
+  public static CopyGuard batched(
       CommandLog log,
       Membership membership,
       Store store,
       PeerNetwork peers,
       Function<List<ExtentId>, Set<ExtentId>> presentAmong) {
+    return new CopyGuard(presentAmong, log, membership, store, peers);
+  }
+
+  /** The form of 0.3.0, which asks this node's disk about one extent at a time. */
+  public CopyGuard(
+      CommandLog log,
+      Membership membership,
+      Store store,
+      PeerNetwork peers,
+      Predicate<ExtentId> isHere) {
+    this(
+        ids -> ids.stream().filter(isHere).collect(Collectors.toSet()),
+        log,
+        membership,
+        store,
+        peers);
+  }
+
+  private CopyGuard(
+      Function<List<ExtentId>, Set<ExtentId>> presentAmong,
+      CommandLog log,
+      Membership membership,
+      Store store,
+      PeerNetwork peers) {
     this.log = log;
     this.membership = membership;
     this.store = store;

@@ -165,7 +165,7 @@ public final class WebConsole {
         handlers,
         streaming,
         served.origins(),
-        served.frames());
+        served.frameService());
   }
 
   private static GatewayMethod find(Map<String, GatewayMethod> methods, String name) {

@@ -1,9 +1,12 @@
 package dev.trivet.api.frames;
 
 import dev.trivet.api.auth.ConnectionCaller;
+import dev.trivet.peer.internal.frames.FrameBuffer;
 import dev.trivet.peer.internal.frames.FrameService;
 import io.grpc.Attributes;
 import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request. Its buffers are direct, and are reused once the response has been sent.
@@ -15,4 +18,11 @@ public record FrameCall(
     ConnectionCaller caller,
     Attributes connection,
     ByteBuffer payload,
-    FrameService.Buffers buffers) {}
+    IntFunction<ByteBuffer> buffers) {
+  /**
+   * The pooled buffer that holds the request, which a handler may retain; null if there is none.
+   */
+  public @Nullable FrameBuffer requestBuffer() {
+    return buffers instanceof FrameService.Buffers pooled ? pooled.ofRequest() : null;
+  }
+}

@@ -187,7 +187,7 @@ public final class ClientPort implements AutoCloseable {
             served.origins(),
             calls,
             answers.allBytes());
-    FrameConnections frames = new FrameConnections(served.frames(), calls);
+    FrameConnections frames = new FrameConnections(served.frameService(), calls);
     Server server = build(connections, frames, calls);
     try {
       server.start();

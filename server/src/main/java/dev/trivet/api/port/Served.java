@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param handlers by path; a path that ends in a slash is a prefix, and the longest match wins
  * @param conversations streaming handlers by path, which take precedence over the handlers
  * @param origins the origins of web pages that may read HTTP responses
- * @param frames null if framed connections are not served
+ * @param frameService null if framed connections are not served
  */
 public record Served(
     List<BindableService> services,
@@ -26,12 +26,24 @@ public record Served(
     Map<String, HttpHandler> handlers,
     Map<String, StreamingHttpHandler> conversations,
     CrossOrigin origins,
-    @Nullable FrameService frames) {
+    @Nullable FrameService frameService) {
   public Served {
     services = List.copyOf(services);
     interceptors = List.copyOf(interceptors);
     handlers = Map.copyOf(handlers);
     conversations = Map.copyOf(conversations);
+  }
+
+  /** The form of 0.3.0. */
+  @SuppressWarnings("deprecation")
+  public Served(
+      List<BindableService> services,
+      List<ServerInterceptor> interceptors,
+      Map<String, HttpHandler> handlers,
+      Map<String, StreamingHttpHandler> conversations,
+      CrossOrigin origins,
+      dev.trivet.api.port.frames.@Nullable FrameService frames) {
+    this(services, interceptors, handlers, conversations, origins, (FrameService) frames);
   }
 
   /** Without framed connections. */
@@ -57,16 +69,36 @@ public record Served(
   public Served with(BindableService service) {
     List<BindableService> all = new ArrayList<>(services);
     all.add(service);
-    return new Served(all, interceptors, handlers, conversations, origins, frames);
+    return new Served(all, interceptors, handlers, conversations, origins, frameService);
   }
 
   /** A copy that allows web pages of these origins. */
   public Served to(CrossOrigin pages) {
-    return new Served(services, interceptors, handlers, conversations, pages, frames);
+    return new Served(services, interceptors, handlers, conversations, pages, frameService);
   }
 
   /** A copy that serves framed connections. */
   public Served withFrames(FrameService service) {
     return new Served(services, interceptors, handlers, conversations, origins, service);
+  }
+
+  /** The form of 0.3.0. */
+  @SuppressWarnings("deprecation")
+  public Served withFrames(dev.trivet.api.port.frames.FrameService service) {
+    return withFrames((FrameService) service);
+  }
+
+  /**
+   * The form of 0.3.0, for a {@code FrameRouter} or any other service of that release's type.
+   *
+   * @throws IllegalStateException if the service has only the internal type
+   */
+  @SuppressWarnings("deprecation")
+  public dev.trivet.api.port.frames.@Nullable FrameService frames() {
+    return switch (frameService) {
+      case null -> null;
+      case dev.trivet.api.port.frames.FrameService released -> released;
+      default -> throw new IllegalStateException("this service is internal: use frameService()");
+    };
   }
 }

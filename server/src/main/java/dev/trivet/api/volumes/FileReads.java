@@ -205,7 +205,7 @@ final class FileReads {
     }
     List<JournalRecord> journals;
     try (ReadView view = store.view()) {
-      journals = Journals.unclosed(view, ReadableFiles.of(caller, view, 0, volume).id());
+      journals = Journals.allUnclosed(view, ReadableFiles.of(caller, view, 0, volume).id());
     }
     new JournalBarrier(log, store).close(journals);
   }

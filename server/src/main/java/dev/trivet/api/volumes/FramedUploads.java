@@ -73,7 +73,7 @@ public final class FramedUploads implements ConnectionHandler {
 
   private ByteBuffer write(FrameCall call) {
     ExtentUpload open = requireUpload();
-    Chunk chunk = Chunk.parse(open.sizeBytes(), call.payload(), call.buffers().ofRequest());
+    Chunk chunk = Chunk.parse(open.sizeBytes(), call.payload(), call.requestBuffer());
     if (chunk.length() > announcedBytes - open.sizeBytes()) {
       throw wrongSize(open.sizeBytes() + chunk.length());
     }

@@ -43,6 +43,11 @@ public final class Journals {
 
   private Journals() {}
 
+  /** The form of 0.3.0: one of the volume's journals, which is closed only if all are. */
+  public static @Nullable JournalRecord find(Rows rows, long volumeId) {
+    return all(rows, volumeId).stream().findFirst().orElse(null);
+  }
+
   /** The session's journal in any state. */
   public static @Nullable JournalRecord find(Rows rows, SessionRecord session) {
     JournalRecord unclosed = find(rows, UNCLOSED, session);
@@ -69,22 +74,27 @@ public final class Journals {
 
   /** The volume's journals in any state. */
   public static List<JournalRecord> all(Rows rows, long volumeId) {
-    List<JournalRecord> journals = unclosed(rows, volumeId);
+    List<JournalRecord> journals = allUnclosed(rows, volumeId);
     journals.addAll(scan(rows, key(CLOSED, volumeId), key(CLOSED, volumeId + 1)));
     return journals;
   }
 
+  /** The volume's journals that are open or sealed, and so may have entries that the rows lack. */
+  public static List<JournalRecord> allUnclosed(Rows rows, long volumeId) {
+    return scan(rows, key(UNCLOSED, volumeId), key(UNCLOSED, volumeId + 1));
+  }
+
   /** Null unless this epoch is open or sealed. */
   public static @Nullable JournalRecord unclosed(Rows rows, long volumeId, long epoch) {
-    return unclosed(rows, volumeId).stream()
+    return allUnclosed(rows, volumeId).stream()
         .filter(journal -> journal.getEpoch() == epoch)
         .findFirst()
         .orElse(null);
   }
 
-  /** The volume's journals that are open or sealed, and so may have entries that the rows lack. */
-  public static List<JournalRecord> unclosed(Rows rows, long volumeId) {
-    return scan(rows, key(UNCLOSED, volumeId), key(UNCLOSED, volumeId + 1));
+  /** The form of 0.3.0: the first of {@link #allUnclosed}, or null if all are closed. */
+  public static @Nullable JournalRecord unclosed(Rows rows, long volumeId) {
+    return allUnclosed(rows, volumeId).stream().findFirst().orElse(null);
   }
 
   /** All journals that are open or sealed. */
@@ -262,7 +272,7 @@ public final class Journals {
    */
   public static void requireClosed(EntryContext context, List<VolumeRecord> volumes) {
     for (VolumeRecord volume : volumes) {
-      if (!unclosed(context.rows(), volume.getId()).isEmpty()) {
+      if (!allUnclosed(context.rows(), volume.getId()).isEmpty()) {
         volumes.forEach(each -> pause(context, each.getId()));
         throw waiting(volume.getName());
       }

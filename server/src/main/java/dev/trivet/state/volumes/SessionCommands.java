@@ -280,7 +280,7 @@ public final class SessionCommands {
     }
     Outcome waiting = endAll(context, sessions);
     JournalInvariant.OTHERS_WAIT_FOR_CLOSE.require(
-        waiting != null || Journals.unclosed(context.rows(), volume.getId()).isEmpty(),
+        waiting != null || Journals.allUnclosed(context.rows(), volume.getId()).isEmpty(),
         "a volume is free while its journal is not closed");
     return waiting;
   }

@@ -69,7 +69,7 @@ public final class SnapshotSchedules {
       runAt(context, volume, now + RETRY_MILLIS);
       return;
     }
-    if (!Journals.unclosed(context.rows(), volumeId).isEmpty()) {
+    if (!Journals.allUnclosed(context.rows(), volumeId).isEmpty()) {
       Journals.pause(context, volumeId);
       runAt(context, volume, now + Journals.PAUSE_MILLIS / 4);
       return;

@@ -2,7 +2,6 @@ package dev.trivet.api.port.frames;
 
 import io.grpc.Attributes;
 import io.netty.channel.ChannelHandlerContext;
-import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +15,7 @@ public final class FrameConnections {
   private final dev.trivet.peer.internal.frames.FrameConnections current;
 
   public FrameConnections(@Nullable FrameService service, Executor calls) {
-    current =
-        new dev.trivet.peer.internal.frames.FrameConnections(
-            service == null ? null : new Adapter(service), calls);
+    current = new dev.trivet.peer.internal.frames.FrameConnections(service, calls);
   }
 
   /** Takes over a connection whose preface has been read. Runs on its event loop. */
@@ -31,27 +28,8 @@ public final class FrameConnections {
     current.close();
   }
 
-  private record Adapter(FrameService service)
-      implements dev.trivet.peer.internal.frames.FrameService {
-    @Override
-    public String identity() {
-      return service.identity();
-    }
-
-    @Override
-    public Requests open(String token, Attributes connection) {
-      FrameService.Requests requests = service.open(token, connection);
-      return new Requests() {
-        @Override
-        public void authenticate() {
-          requests.authenticate();
-        }
-
-        @Override
-        public ByteBuffer handle(int type, ByteBuffer payload, Buffers buffers) {
-          return requests.handle(type, payload, buffers);
-        }
-      };
-    }
+  /** The same connections, as the type that a port uses. */
+  public dev.trivet.peer.internal.frames.FrameConnections unwrap() {
+    return current;
   }
 }

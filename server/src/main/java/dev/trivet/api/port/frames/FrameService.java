@@ -10,8 +10,9 @@ import java.util.function.IntFunction;
  * @deprecated remains for programs that were compiled against 0.3.0
  */
 @Deprecated
-public interface FrameService {
+public interface FrameService extends dev.trivet.peer.internal.frames.FrameService {
   /** This member's "name@incarnation". */
+  @Override
   String identity();
 
   /**
@@ -19,11 +20,14 @@ public interface FrameService {
    *
    * @param token empty if the client sent none
    */
+  @Override
   Requests open(String token, Attributes connection);
 
   /** Serves one connection, on its thread. */
-  interface Requests {
+  @SuppressWarnings("FunctionalInterfaceClash") // Both forms of handle do the same.
+  interface Requests extends dev.trivet.peer.internal.frames.FrameService.Requests {
     /** Called before each request. A rejection closes the connection. */
+    @Override
     void authenticate();
 
     /**
@@ -32,5 +36,11 @@ public interface FrameService {
      * @param buffers lends a direct buffer of a given size until the response has been sent
      */
     ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers);
+
+    @Override
+    default ByteBuffer handle(int type, ByteBuffer payload, Buffers buffers) {
+      IntFunction<ByteBuffer> lender = buffers;
+      return handle(type, payload, lender);
+    }
   }
 }

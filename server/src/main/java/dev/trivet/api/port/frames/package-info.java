@@ -1,4 +1,4 @@
-/** The names that {@code peer.internal.frames} had in 0.3.0. The node does not use them. */
+/** The names that {@code peer.internal.frames} had in 0.3.0. */
 @NullMarked
 package dev.trivet.api.port.frames;
 

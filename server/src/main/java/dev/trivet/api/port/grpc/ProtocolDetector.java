@@ -51,6 +51,16 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
     this(connections, new FrameConnections(null, Runnable::run), limits, singleRequestPaths);
   }
 
+  /** The form of 0.3.0. */
+  @SuppressWarnings("deprecation")
+  public ProtocolDetector(
+      HttpConnections connections,
+      dev.trivet.api.port.frames.FrameConnections frames,
+      InboundLimits limits,
+      Set<AsciiString> singleRequestPaths) {
+    this(connections, frames.unwrap(), limits, singleRequestPaths);
+  }
+
   public ProtocolDetector(
       HttpConnections connections,
       FrameConnections frames,
