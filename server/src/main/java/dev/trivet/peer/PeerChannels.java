@@ -35,8 +35,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
 
-  @GuardedBy("this")
-  private final Map<Place, PeerConnections> framed = new HashMap<>();
+  @GuardedBy("this") private final Map<Place, PeerConnections> framed = new HashMap<>();
 
   private boolean isSelfVoter;
   private boolean isSelfMember;
@@ -139,8 +138,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
     return connections;
   }
 
-  @GuardedBy("this")
-  private ManagedChannel managed(Member member) {
+  @GuardedBy("this") private ManagedChannel managed(Member member) {
     if (isClosed) {
       throw new IllegalStateException("the channels are closed");
     }

@@ -39,19 +39,15 @@ final class MappedWrites {
   private final KernelPages pages;
 
   /** The last one by inode, oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, ForeignWrite> foreign = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, ForeignWrite> foreign = new LinkedHashMap<>();
 
   /** The kernel has no page that predates the changes up to this position. */
-  @GuardedBy("this")
-  private long refreshedPosition;
+  @GuardedBy("this") private long refreshedPosition;
 
   /** The inode of the last conflict; 0 once it is reported. */
-  @GuardedBy("this")
-  private long unreported;
+  @GuardedBy("this") private long unreported;
 
-  @GuardedBy("this")
-  private long nextReportNanos = System.nanoTime();
+  @GuardedBy("this") private long nextReportNanos = System.nanoTime();
 
   MappedWrites(OpenFiles files, KernelPages pages) {
     this.files = files;

@@ -9,8 +9,7 @@ import java.nio.channels.OverlappingFileLockException;
 
 /** The locks that one file system's channels hold or wait for. None overlap. Thread-safe. */
 final class LockTable {
-  @GuardedBy("this")
-  private final SetMultimap<Long, FileLock> byInode = HashMultimap.create();
+  @GuardedBy("this") private final SetMultimap<Long, FileLock> byInode = HashMultimap.create();
 
   synchronized void add(long inode, FileLock lock) {
     if (byInode.get(inode).stream().anyMatch(held -> held.overlaps(lock.position(), lock.size()))) {

@@ -13,11 +13,9 @@ import java.time.Duration;
 public final class FrameBuffer {
   private final ByteBuffer memory;
 
-  @GuardedBy("this")
-  private BufferQuota quota;
+  @GuardedBy("this") private BufferQuota quota;
 
-  @GuardedBy("this")
-  private int references = 1;
+  @GuardedBy("this") private int references = 1;
 
   FrameBuffer(ByteBuffer memory, BufferQuota quota) {
     this.memory = memory;
@@ -59,8 +57,7 @@ public final class FrameBuffer {
     return true;
   }
 
-  @GuardedBy("this")
-  private void requireReferenced() {
+  @GuardedBy("this") private void requireReferenced() {
     checkState(references > 0, "the buffer has been released");
   }
 }

@@ -36,22 +36,17 @@ public final class PeerConnections implements AutoCloseable {
   private final String hello;
 
   /** The most recently used comes first. */
-  @GuardedBy("this")
-  private final Deque<PeerConnection> idle = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<PeerConnection> idle = new ArrayDeque<>();
 
-  @GuardedBy("this")
-  private @Nullable Future<InetAddress[]> lookup;
+  @GuardedBy("this") private @Nullable Future<InetAddress[]> lookup;
 
-  @GuardedBy("this")
-  private boolean isClosed;
+  @GuardedBy("this") private boolean isClosed;
 
   /** Lets any thread make one use of a connection fail, without affecting the next. */
   public static final class Cancellation {
-    @GuardedBy("this")
-    private @Nullable PeerConnection connection;
+    @GuardedBy("this") private @Nullable PeerConnection connection;
 
-    @GuardedBy("this")
-    private boolean isCancelled;
+    @GuardedBy("this") private boolean isCancelled;
 
     /** Does not block. */
     public synchronized void cancel() {

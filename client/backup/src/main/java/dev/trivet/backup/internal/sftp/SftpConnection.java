@@ -52,11 +52,9 @@ final class SftpConnection implements AutoCloseable {
   private final SshClient client = SshClient.setUpDefaultClient();
   private final Semaphore permits = new Semaphore(MAX_CHANNELS, true);
 
-  @GuardedBy("this")
-  private final Deque<SftpClient> idle = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<SftpClient> idle = new ArrayDeque<>();
 
-  @GuardedBy("this")
-  private @Nullable ClientSession session;
+  @GuardedBy("this") private @Nullable ClientSession session;
 
   private volatile String hostKeyProblem = "";
 

@@ -18,8 +18,7 @@ public final class Spool implements AutoCloseable {
   /** By hash. */
   private final DiskMap chunks = new DiskMap();
 
-  @GuardedBy("this")
-  private long sizeBytes;
+  @GuardedBy("this") private long sizeBytes;
 
   /** Returns false if the chunk does not fit. */
   public synchronized boolean offer(MetadataFile chunk, byte[] payload) {

@@ -13,8 +13,7 @@ public final class ImportReport {
   private final Consumer<String> messages;
   private final UnaryOperator<BlobSource> observer;
 
-  @GuardedBy("this")
-  private final ImportSummary.Builder summary = ImportSummary.newBuilder();
+  @GuardedBy("this") private final ImportSummary.Builder summary = ImportSummary.newBuilder();
 
   /**
    * @param messages receives each failure, and in a dry run each action

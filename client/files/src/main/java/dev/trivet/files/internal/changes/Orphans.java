@@ -31,11 +31,9 @@ public final class Orphans {
    * Oldest first. Bounded by the open files, plus the files that can be unlinked during the grace
    * period.
    */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Orphan> orphans = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Orphan> orphans = new LinkedHashMap<>();
 
-  @GuardedBy("this")
-  private long lastOrphanNanos;
+  @GuardedBy("this") private long lastOrphanNanos;
 
   Orphans(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;

@@ -18,8 +18,7 @@ final class NewFiles {
   private final RecentInodes awaitedDirectories;
 
   /** By the inode of each file that this mount has lately created in an unowned directory. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Long> directories = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> directories = new LinkedHashMap<>();
 
   NewFiles(LongSupplier nanoTime) {
     awaitedDirectories = new RecentInodes(nanoTime);

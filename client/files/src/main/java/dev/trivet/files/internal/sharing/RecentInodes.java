@@ -16,8 +16,7 @@ final class RecentInodes {
 
   private final LongSupplier nanoTime;
 
-  @GuardedBy("this")
-  private final SequencedMap<Long, Long> addedNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> addedNanos = new LinkedHashMap<>();
 
   RecentInodes(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;

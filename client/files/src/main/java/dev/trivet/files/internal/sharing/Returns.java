@@ -51,8 +51,7 @@ final class Returns {
   private final Semaphore wakeUps = new Semaphore(0);
   private final ReentrantLock lock = new ReentrantLock();
 
-  @GuardedBy("lock")
-  private long nextIdleNanos;
+  @GuardedBy("lock") private long nextIdleNanos;
 
   Returns(Parts parts, Acknowledger acknowledger, Grants grants) {
     this.parts = parts;
@@ -125,8 +124,7 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock")
-  private void returnRecalled(List<Long> recalled) {
+  @GuardedBy("lock") private void returnRecalled(List<Long> recalled) {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
@@ -182,16 +180,14 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock")
-  private void giveUp(RangeSet<Long> inodes) {
+  @GuardedBy("lock") private void giveUp(RangeSet<Long> inodes) {
     if (!inodes.isEmpty()) {
       appendReturn(inodes);
       changes.drain();
     }
   }
 
-  @GuardedBy("lock")
-  private void appendReturn(RangeSet<Long> inodes) {
+  @GuardedBy("lock") private void appendReturn(RangeSet<Long> inodes) {
     whilePaused(
         inodes::contains,
         () -> {

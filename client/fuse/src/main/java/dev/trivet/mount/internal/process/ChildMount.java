@@ -52,8 +52,7 @@ public final class ChildMount implements ServedMount {
   private final CountDownLatch ended = new CountDownLatch(1);
   private final AtomicBoolean isDetached = new AtomicBoolean();
 
-  @GuardedBy("this")
-  private boolean isReportDue;
+  @GuardedBy("this") private boolean isReportDue;
 
   private volatile MountReport latest = MountReport.getDefaultInstance();
 

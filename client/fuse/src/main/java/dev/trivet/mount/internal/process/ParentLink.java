@@ -19,8 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /** The life of the child: it mounts, responds to its parent, and exits when the mount has ended. */
 public final class ParentLink {
-  @GuardedBy("this")
-  private final OutputStream reports = new FileOutputStream(FileDescriptor.out);
+  @GuardedBy("this") private final OutputStream reports = new FileOutputStream(FileDescriptor.out);
 
   private ParentLink() {}
 

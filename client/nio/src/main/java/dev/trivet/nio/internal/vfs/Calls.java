@@ -57,15 +57,12 @@ final class Calls {
   }
 
   /** At most one for each waiting thread, open file and lock. */
-  @GuardedBy("this")
-  private final Set<Call<?>> queued = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<Call<?>> queued = new LinkedHashSet<>();
 
-  @GuardedBy("this")
-  private int running;
+  @GuardedBy("this") private int running;
 
   /** The running changes that are abandoned. */
-  @GuardedBy("this")
-  private int abandonedChanges;
+  @GuardedBy("this") private int abandonedChanges;
 
   /**
    * Runs a task and returns its result, or throws what it threw.
@@ -119,8 +116,7 @@ final class Calls {
     startQueued();
   }
 
-  @GuardedBy("this")
-  private void startQueued() {
+  @GuardedBy("this") private void startQueued() {
     while (running < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
       Call<?> call = queued.iterator().next();
       queued.remove(call);

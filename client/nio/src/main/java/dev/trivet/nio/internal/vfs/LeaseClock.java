@@ -17,11 +17,9 @@ final class LeaseClock implements LongSupplier {
   private final LongSupplier wallMillis;
 
   /** The wall clock minus the monotonic one, as of the last jump. */
-  @GuardedBy("this")
-  private long offsetNanos;
+  @GuardedBy("this") private long offsetNanos;
 
-  @GuardedBy("this")
-  private long skippedNanos;
+  @GuardedBy("this") private long skippedNanos;
 
   LeaseClock(LongSupplier nanoTime, LongSupplier wallMillis) {
     this.nanoTime = nanoTime;
