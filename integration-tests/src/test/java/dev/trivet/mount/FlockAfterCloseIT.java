@@ -28,6 +28,8 @@ final class FlockAfterCloseIT extends KernelMounts {
   private volatile IntConsumer beforeRequest = _ -> {};
   private volatile IntConsumer afterResponse = _ -> {};
 
+  private volatile long lockedHandle;
+
   private Mounted holding;
   private Mounted contending;
   private Process contender;
@@ -42,12 +44,12 @@ final class FlockAfterCloseIT extends KernelMounts {
             new RequestObserver() {
               @Override
               public void begin(Request request) {
-                beforeRequest.accept(request.opcode());
+                report(request, beforeRequest);
               }
 
               @Override
               public void end(Request request) {
-                afterResponse.accept(request.opcode());
+                report(request, afterResponse);
               }
             });
     contender =
@@ -74,6 +76,7 @@ final class FlockAfterCloseIT extends KernelMounts {
 
     closeAndContend(holder);
     awaitLockCalls(350);
+    assertThat(contender.isAlive()).as("the caller still waits").isTrue();
     beforeRequest = _ -> {};
     holding.cutOff();
 
@@ -117,6 +120,18 @@ final class FlockAfterCloseIT extends KernelMounts {
 
     assertThat(contender.inputReader().readLine()).isEqualTo("taken");
     assertThat(lockCalls()).as("of the 3,000 calls after which a mount gives up").isLessThan(1000);
+  }
+
+  /** Leaves out the closes of other handles: the mount itself opens the file to drop its pages. */
+  private void report(Request request, IntConsumer listener) {
+    int opcode = request.opcode();
+    if (opcode == Opcode.SETLKW) {
+      lockedHandle = request.body().getLong(0);
+    }
+    boolean isClose = opcode == Opcode.FLUSH || opcode == Opcode.RELEASE;
+    if (!isClose || request.body().getLong(0) == lockedHandle) {
+      listener.accept(opcode);
+    }
   }
 
   private Process startHolder(String closing) throws IOException {
