@@ -77,13 +77,22 @@ final class Disk {
     return operations.callInPlace(
         () -> {
           ByteBuffer free = buffers.pollFirst();
-          ByteBuffer buffer = free == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : free.clear();
+          ByteBuffer buffer = free == null ? allocateBuffer() : free.clear();
           try {
             return work.run(buffer);
           } finally {
             buffers.addFirst(buffer);
           }
         });
+  }
+
+  /**
+   * Starts at a page boundary, as a large extent's payload does. On some AMD processors, the
+   * kernel's copy is four times slower if its target lies a few bytes further into a page.
+   */
+  private static ByteBuffer allocateBuffer() {
+    return ByteBuffer.allocateDirect(BUFFER_BYTES + BufferQuota.ALIGNMENT - 1)
+        .alignedSlice(BufferQuota.ALIGNMENT);
   }
 
   void run(Task task) throws IOException {
