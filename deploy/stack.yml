@@ -24,9 +24,10 @@ x-node: &node
     # A healthy node closes the connection when the client does, with or without TLS. A hung node lets the check time out.
     test: ["CMD", "/bin/busybox", "nc", "127.0.0.1", "2379"]
     interval: 15s
-    timeout: 5s
+    # Swarm kills an unhealthy node, so these limits must hold on an overloaded server. The first success ends the start period.
+    timeout: 20s
     retries: 4
-    start_period: 60s
+    start_period: 600s
   # Time to transfer leadership and close the database.
   stop_grace_period: 30s
   networks: [nodes]
