@@ -3,7 +3,7 @@ package dev.trivet.launch;
 import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.node.KeyRetention;
+import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.settings.OfOneCommand;
 import java.time.Duration;
 import java.util.Locale;

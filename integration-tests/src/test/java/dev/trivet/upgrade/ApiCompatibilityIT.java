@@ -24,29 +24,31 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs compiled against a release's client and proto jars must link against today's. */
+/** Programs compiled against a release's jars must link against today's. */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ApiCompatibilityIT {
-  /** Classes have moved between these jars, so they are compared as one set. */
-  private static final Pattern CLIENT_JARS =
-      Pattern.compile("trivet-(proto|client|files|nio|fuse|docker|mount|backup|installer|cli)-.*");
+  private static final Pattern ALL_JARS = Pattern.compile("trivet-.*");
+
+  /** The server's classes are compatible from 0.3.0 on. */
+  private static final Pattern CLIENT_JARS = Pattern.compile("trivet-(?!server-|app-).*");
 
   @TempDir private Path directory;
 
   /** A method of its own, so that it can run without building the earlier releases. */
   @Test
   void theLatestReleaseIsBinaryCompatible() throws Exception {
-    assertCompatible(Release.V0_3);
+    assertCompatible(Release.V0_3, ALL_JARS);
   }
 
   @ParameterizedTest
   @EnumSource(names = "V0_3", mode = EnumSource.Mode.EXCLUDE)
   void theEarlierReleasesAreBinaryCompatible(Release release) throws Exception {
-    assertCompatible(release);
+    assertCompatible(release, CLIENT_JARS);
   }
 
-  private void assertCompatible(Release release) throws Exception {
+  /** Classes have moved between jars, so the jars are compared as one set. */
+  private void assertCompatible(Release release, Pattern promised) throws Exception {
     List<Path> released = jars(Version.releasedLibraries(release, directory));
     List<Path> current =
         jars(Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib")));
@@ -57,7 +59,8 @@ final class ApiCompatibilityIT {
     options.setNewClassPath(current.stream().map(Path::toString).toList());
 
     List<JApiClass> classes =
-        new JarArchiveComparator(options).compare(archives(released), archives(current));
+        new JarArchiveComparator(options)
+            .compare(archives(released, promised), archives(current, ALL_JARS));
 
     assertThat(classes)
         .extracting(JApiClass::getFullyQualifiedName)
@@ -82,9 +85,9 @@ final class ApiCompatibilityIT {
     }
   }
 
-  private static List<JApiCmpArchive> archives(List<Path> jars) {
+  private static List<JApiCmpArchive> archives(List<Path> jars, Pattern names) {
     return jars.stream()
-        .filter(jar -> CLIENT_JARS.matcher(jar.getFileName().toString()).matches())
+        .filter(jar -> names.matcher(jar.getFileName().toString()).matches())
         .map(jar -> new JApiCmpArchive(jar.toFile(), "n.a."))
         .toList();
   }

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** No type of the protocol and client modules becomes API by accident. */
+/** No type of the product becomes API by accident. */
 final class PublicTypesTest {
   private static final String SOURCES = "src/main/java";
 
@@ -71,7 +71,7 @@ final class PublicTypesTest {
 
   private static List<Path> modules() throws IOException {
     try (Stream<Path> clients = Files.list(Path.of("../client"))) {
-      return Stream.concat(Stream.of(Path.of("../proto")), clients)
+      return Stream.concat(Stream.of("../proto", "../server", "../app").map(Path::of), clients)
           .filter(
               module ->
                   !module.endsWith("examples")

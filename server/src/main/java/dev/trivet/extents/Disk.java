@@ -2,7 +2,7 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.io.CommitPriority;
+import dev.trivet.extents.internal.io.CommitPriority;
 import dev.trivet.extents.io.DiskThreads;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.extents.io.DiskThreads.Task;

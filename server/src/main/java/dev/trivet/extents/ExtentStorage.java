@@ -1,7 +1,7 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
@@ -65,7 +65,8 @@ public interface ExtentStorage {
   }
 
   /**
-   * Called between the steps of background work; see {@link dev.trivet.extents.io.CommitPriority}.
+   * Called between the steps of background work; see {@link
+   * dev.trivet.extents.internal.io.CommitPriority}.
    */
   default void giveWay() {}
 

@@ -3,7 +3,7 @@ package dev.trivet.extents;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.proto.peer.ExtentEnd;

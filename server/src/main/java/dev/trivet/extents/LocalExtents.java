@@ -5,7 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentIndex.Copy;
-import dev.trivet.extents.io.CommitPriority;
+import dev.trivet.extents.internal.io.CommitPriority;
 import dev.trivet.peer.internal.frames.BufferQuota;
 import dev.trivet.state.ExtentPresence;
 import dev.trivet.state.cluster.FeatureLevel;

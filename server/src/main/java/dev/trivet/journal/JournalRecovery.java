@@ -3,6 +3,7 @@ package dev.trivet.journal;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.files.Slice;

@@ -1,5 +1,6 @@
 package dev.trivet.journal;
 
+import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Command;

@@ -2,8 +2,8 @@ package dev.trivet.journal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.journals.internal.JournalInvariant;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;

@@ -2,6 +2,7 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;

@@ -3,7 +3,7 @@ package dev.trivet.mount.journal;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.extents.Sweeper;
-import dev.trivet.journal.NamedExtents;
+import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.files.Slice;

@@ -9,7 +9,7 @@ import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.proto.api.WriteExtentRequest;
 import dev.trivet.proto.api.WriteExtentResponse;

@@ -1,6 +1,7 @@
 package dev.trivet.state.keys;
 
-import dev.trivet.state.backup.StagedRows;
+import dev.trivet.internal.Internal;
+import dev.trivet.state.internal.staging.StagedRows;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Stages the current values and lease attachments that follow from changes of a standby's history.
  * All additions must come before the first removal.
  */
+@Internal
 public final class StandbyKeys {
   private final Batch batch;
   private final StagedRows staged;

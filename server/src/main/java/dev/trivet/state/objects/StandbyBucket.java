@@ -1,5 +1,6 @@
 package dev.trivet.state.objects;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Manifest;
@@ -8,9 +9,9 @@ import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.RestoredIds;
-import dev.trivet.state.backup.RowSink;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.internal.staging.RowSink;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import java.util.Arrays;
@@ -20,6 +21,7 @@ import java.util.Arrays;
  * once instead of being staged: they never change, objects share them, and only a manifest leads to
  * them.
  */
+@Internal
 public final class StandbyBucket {
   private final RestoredBucket restored;
   private final RestoredIds ids;

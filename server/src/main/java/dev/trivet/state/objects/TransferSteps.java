@@ -3,6 +3,7 @@ package dev.trivet.state.objects;
 import static java.util.Objects.requireNonNull;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.ObjectName;
@@ -13,6 +14,7 @@ import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.state.entry.EntryContext;
 
 /** Applies a {@link TransferStep}. On an exception the caller must roll back. */
+@Internal
 public final class TransferSteps {
   private static final int MAX_TOKEN_CHARS = 128;
   private static final int MAX_SOURCE_BYTES = 2_048;

@@ -1,6 +1,6 @@
 package dev.trivet.extents.internal.quorum;
 
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 

@@ -2,7 +2,7 @@ package dev.trivet.extents.internal.quorum;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;

@@ -2,7 +2,7 @@ package dev.trivet.extents.internal.quorum;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;

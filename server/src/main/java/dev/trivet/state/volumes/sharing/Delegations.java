@@ -2,6 +2,7 @@ package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.sharing.MountOrBuilder;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: only its owner's return or the end of that session frees an inode; a mount has an
  * {@link Ownership} exactly while it owns or has offered a number; it owns all that are recalled.
  */
+@Internal
 public final class Delegations {
   /** An owner that this many renewals in a row find without progress is not renewed. */
   public static final int MAX_LATE_RENEWALS = 30;

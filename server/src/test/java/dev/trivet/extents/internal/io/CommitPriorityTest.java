@@ -1,4 +1,4 @@
-package dev.trivet.extents.io;
+package dev.trivet.extents.internal.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

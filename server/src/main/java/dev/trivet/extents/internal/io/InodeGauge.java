@@ -1,4 +1,4 @@
-package dev.trivet.extents.io;
+package dev.trivet.extents.internal.io;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

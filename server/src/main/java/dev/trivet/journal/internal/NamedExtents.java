@@ -1,4 +1,4 @@
-package dev.trivet.journal;
+package dev.trivet.journal.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -43,7 +43,7 @@ public final class NamedExtents {
   }
 
   /** Whether {@link #require} passes now. */
-  boolean areStored(List<Slice> slices) {
+  public boolean areStored(List<Slice> slices) {
     try {
       require(slices);
       return true;

@@ -1,4 +1,4 @@
-package dev.trivet.api.backup;
+package dev.trivet.api.internal.backup;
 
 import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.edge.Calls;

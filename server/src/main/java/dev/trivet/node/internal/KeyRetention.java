@@ -1,4 +1,4 @@
-package dev.trivet.node;
+package dev.trivet.node.internal;
 
 import java.time.Duration;
 

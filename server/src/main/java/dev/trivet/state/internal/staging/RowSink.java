@@ -1,4 +1,4 @@
-package dev.trivet.state.backup;
+package dev.trivet.state.internal.staging;
 
 import dev.trivet.store.Table;
 

@@ -1,4 +1,4 @@
-package dev.trivet.state.journals;
+package dev.trivet.state.journals.internal;
 
 /**
  * The invariants of ADR 6 that a node checks as it runs. A violation stops the node in apply, and

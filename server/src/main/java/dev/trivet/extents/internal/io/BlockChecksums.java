@@ -1,4 +1,4 @@
-package dev.trivet.extents.io;
+package dev.trivet.extents.internal.io;
 
 import dev.trivet.frames.internal.ExtentFrames;
 import java.io.ByteArrayOutputStream;

@@ -1,4 +1,4 @@
-package dev.trivet.extents.io;
+package dev.trivet.extents.internal.io;
 
 /**
  * The inodes of a file system. Each extent takes one, so they can run out before the bytes do.

@@ -1,4 +1,4 @@
-package dev.trivet.state.backup;
+package dev.trivet.state.internal.staging;
 
 import static java.util.Objects.requireNonNull;
 

@@ -1,4 +1,4 @@
-package dev.trivet.api.backup;
+package dev.trivet.api.internal.backup;
 
 import dev.trivet.proto.backup.BackupsGrpc;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
