@@ -6,8 +6,10 @@ import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -19,6 +21,30 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 final class CliReference {
   private static final Set<String> GLOBAL = Set.of("--help", "--config", "--output");
   private static final String EXAMPLE = "Example: ";
+
+  /**
+   * Options that many commands share are described once. A group is the mixin that has this option.
+   */
+  private record OptionGroup(String title, String option) {
+    String link() {
+      return "[%s](#%s)".formatted(title, title.toLowerCase(Locale.ROOT).replace(' ', '-'));
+    }
+
+    List<OptionSpec> in(CommandSpec command) {
+      return command.mixins().values().stream()
+          .filter(mixin -> !(mixin.userObject() instanceof Connection))
+          .filter(mixin -> mixin.optionsMap().containsKey(option))
+          .flatMap(mixin -> mixin.options().stream())
+          .toList();
+    }
+  }
+
+  private static final List<OptionGroup> GROUPS =
+      List.of(
+          new OptionGroup("Swarm options", "--docker-host"),
+          new OptionGroup("Repository options", "--repo"),
+          new OptionGroup("S3 key options", "--access-key-id"),
+          new OptionGroup("Retention options", "--keep-daily"));
 
   private final StringBuilder page = new StringBuilder();
   private final CommandLine root = Main.all();
@@ -60,6 +86,16 @@ final class CliReference {
     page.append(
         "\n## Connection options\n\nEvery command that connects to a cluster takes these.\n");
     table(connectionOptions(get));
+    CommandSpec hasAllGroups =
+        Objects.requireNonNull(
+                Objects.requireNonNull(root.getSubcommands().get("swarm"))
+                    .getSubcommands()
+                    .get("backup"))
+            .getCommandSpec();
+    for (OptionGroup group : GROUPS) {
+      page.append("\n## ").append(group.title()).append('\n');
+      table(group.in(hasAllGroups));
+    }
     Commands.below(root).forEach(this::section);
     return page.toString();
   }
@@ -85,11 +121,19 @@ final class CliReference {
       page.append("\n```text\n").append(synopsis).append("\n```\n");
     }
     List<ArgSpec> arguments = new ArrayList<>(spec.positionalParameters());
-    List<OptionSpec> shared = connectionOptions(spec);
+    List<OptionGroup> groups = GROUPS.stream().filter(group -> !group.in(spec).isEmpty()).toList();
+    List<OptionSpec> shared = new ArrayList<>(connectionOptions(spec));
+    groups.forEach(group -> shared.addAll(group.in(spec)));
     spec.options().stream()
         .filter(option -> !GLOBAL.contains(option.longestName()) && !shared.contains(option))
         .forEach(arguments::add);
     table(arguments);
+    if (!groups.isEmpty()) {
+      page.append(
+          groups.stream()
+              .map(OptionGroup::link)
+              .collect(Collectors.joining(", ", "\nAlso takes: ", ".\n")));
+    }
     List<String> notes = footer.stream().filter(line -> !line.startsWith(EXAMPLE)).toList();
     if (notes.stream().anyMatch(line -> line.contains("  "))) {
       // Markdown would join aligned columns into one paragraph.
