@@ -41,15 +41,18 @@ test_backup() {
 mkdir -p files/conf && echo on >files/conf/app.ini
 tar -C files -c . | trivet volume import db -
 trivet blob cp --create-bucket files/conf/app.ini trivet:uploads/app.ini
-openssl rand -hex 16 >backup.password
 END
   within 60 "the backup server is ready" curl -sf "http://$LAB_NET.254:2379/readyz"
   "${outside[@]}" blob cp --create-bucket "$home/LICENSE" trivet:backups/other
   mapfile -t variables < <("${outside[@]}" access-key create backup | grep ^AWS_)
   variables+=("TRIVET_ENDPOINTS=$TRIVET_ENDPOINTS" "TRIVET_STACK_IMAGE=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet-driver_agent)")
-  for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Keys only' 'Back up on a schedule' 'With a stack file'; do
-    printed $page "$heading"
-  done | sed "s|https://s3.example.com|$endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
+  {
+    for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Back up on a schedule'; do
+      printed $page "$heading"
+    done
+    printed reference/backups.md 'Keys only'
+    printed reference/backups.md 'With a stack file'
+  } | sed "s|https://s3.example.com|$endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
   shell_on 1 <<<'cmp {files,restored}/conf/app.ini; trivet backup verify --repo /srv/root/backups --repo-key-file backup.key' ||
     fail "the commands' files are not on the server"
   within 120 "the scheduled backup has run" eval "[[ \$(on 1 service logs trivet-backup_backup 2>&1) == *s3://backups/production* ]]"
@@ -59,11 +62,11 @@ END
   on 1 stack rm trivet-backup
   on 1 secret rm trivet-backup-{password,key,s3}-1
 
-  printed $page 'The secret on a swarm' 1 | shell_on 1
+  printed $page 'Save the key and the secret' | shell_on 1
   cp "$client/s3.env" "$work/former-s3.env"
   succeeds uninstall --delete-data --yes
   rm -r "$XDG_CONFIG_HOME"
-  { printed $page 'The secret on a swarm' 2; printed $page 'Restore everything'; } | sed "s|https://s3.example.com|$endpoint|" |
+  printed $page 'Restore everything' | sed "s|https://s3.example.com|$endpoint|" |
     shell_on 1 "${variables[@]}" || fail "the restore of everything failed"
   use_installed_login
   [[ $(wrapped blob cp trivet:uploads/app.ini -) == on ]] || fail "the blob was not restored"

@@ -1,4 +1,4 @@
-# Backs up the cluster to S3 every six hours, and prunes old backups. How to use it: docs/how-to/backup-restore.md
+# Backs up the cluster to S3 every six hours, and prunes old backups. How to use it: docs/reference/backups.md
 #   trivet user add backup --new-password-file backup.password && trivet user grant-role backup root
 #   docker secret create trivet-backup-password-1 backup.password
 #   docker secret create trivet-backup-key-1 backup.key

@@ -1,85 +1,63 @@
 package dev.trivet.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
-import dev.trivet.foreign.TestCertificates;
 import dev.trivet.local.LocalCluster;
-import dev.trivet.local.NodeProcess;
-import dev.trivet.local.TestDistribution;
+import dev.trivet.local.TestClients;
+import dev.trivet.proto.accesskeys.AccessKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the how-to pages against a node with TLS and authentication, with the client
- * files that the swarm installer writes. Only the node's address is replaced.
+ * files that the swarm installer writes. Only addresses and placeholders are replaced. The swarm
+ * tests run the commands that need Docker.
  */
 @Tag("long")
 @Timeout(600)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HowToIT {
   private static final Pattern BLOCK = Pattern.compile("(?s)```(\\w*)\\n(.*?)```");
 
   private final Path home;
-  private final LocalCluster cluster;
-  private final NodeProcess node;
+  private final Installation installation;
+  private final LocalCluster provider;
 
   HowToIT(@TempDir Path home) throws IOException {
     this.home = home;
-    this.cluster =
+    this.installation = new Installation(home);
+    this.provider =
         LocalCluster.at(
-                Files.createDirectory(home.resolve("cluster")),
+                Files.createDirectory(home.resolve("provider")),
                 1,
                 List.of("-XX:TieredStopAtLevel=1"))
             .withS3();
-    this.node = cluster.nodes().getFirst();
   }
 
-  @BeforeAll
+  @BeforeEach
   @Timeout(600)
   void install() throws Exception {
-    var _ = ForeignProgram.CURL.require();
-    TestDistribution.install(home.resolve("bin"));
-    Path settings = Files.createDirectories(home.resolve(".config/trivet"));
-    TestCertificates ca = new TestCertificates(settings, "ca").sign("node");
-    Path password = Files.writeString(settings.resolve("password"), "the-password-of-root\n");
-    Files.writeString(
-        settings.resolve("trivet.properties"),
-        "endpoints = %s\ncacert = %s\nuser = root\npassword-file = %s\n"
-            .formatted(node.endpoint(), ca.authority(), password));
-    cluster.start(
-        node,
-        List.of(),
-        List.of(
-            "--cert=" + ca.certificate("node"),
-            "--key=" + ca.key("node"),
-            "--root-password-file=" + password));
-    run(
-        """
-        cd .config/trivet
-        until curl -sf --cacert ca.pem https://10.0.0.1:2379/readyz; do sleep 1; done
-        trivet user add s3 --new-password-file password
-        trivet access-key create s3 | sed -n 's/^AWS_/export &/p' >s3.env
-        echo "export AWS_ENDPOINT_URL=https://10.0.0.1:9000 AWS_CA_BUNDLE=$PWD/ca.pem" >>s3.env
-        """);
+    installation.start();
   }
 
-  @AfterAll
+  @AfterEach
   void stop() {
-    cluster.close();
+    installation.close();
+    provider.close();
   }
 
   @Test
@@ -89,6 +67,8 @@ final class HowToIT {
     Files.writeString(home.resolve("dog.jpg"), "a dog");
     Files.writeString(
         home.resolve("policy.json"), blocks("s3.md", "Share a bucket", "json").getFirst());
+
+    installation.writeS3Variables();
 
     run(commands("s3.md", "Store a first object", "Share a bucket"));
     run("trivet volume create data");
@@ -121,6 +101,126 @@ final class HowToIT {
         .contains("grpc_server_handled_total{");
   }
 
+  @Test
+  void aBackupIsRestoredInPartsAsAWholeAndOnAStandby() throws Exception {
+    String page = "backup-restore.md";
+    String accessKey = export(startProvider("backups"));
+    run(
+        """
+        mkdir conf; echo on >conf/app.ini; tar -c conf | trivet volume import db -
+        trivet blob cp --create-bucket conf/app.ini trivet:uploads/
+        """);
+
+    run(
+        accessKey
+            + atProvider(
+                commands(
+                    page,
+                    "Make a backup",
+                    "Verify and prune",
+                    "Restore one volume or bucket",
+                    "Restore single files")));
+    run(commands("../reference/backups.md", "Keys only"));
+
+    assertThat(home.resolve("restored/conf/app.ini")).hasContent("on");
+    String restore = atProvider(blocks(page, "Restore everything", "sh").getLast());
+    String variables = restore.substring(0, restore.indexOf('\n') + 1);
+    for (String script :
+        List.of(restore, variables + commands("standby.md", "Set it up", "Promote it"))) {
+      try (Installation second = new Installation(Files.createTempDirectory(home, "second"))) {
+        second.start();
+        second.run(accessKey + "cp ../backup.key .\n" + script);
+
+        assertThat(
+                second.run("trivet put writable yes >&2; trivet volume files cat db:/conf/app.ini"))
+            .isEqualTo("on\n");
+      }
+    }
+  }
+
+  @Test
+  void anImportedKeyReadsItsImportedBucketWhichSendsEvents() throws Exception {
+    var _ = ForeignProgram.AWS.require();
+    AccessKey key = startProvider("photos");
+    Files.writeString(
+        home.resolve("credentials.json"),
+        "{\"accessKey\": \"%s\", \"secretKey\": \"%s\"}"
+            .formatted(key.getAccessKeyId(), key.getSecretAccessKey()));
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      String script =
+          commands("move-in.md", "Import the access keys", "Copy the buckets")
+              + commands("s3.md", "Connect a client")
+              + commands("bucket-events.md", "Select the events")
+              + "aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 cp s3://photos/old.jpg s3://photos/new.jpg";
+
+      run(
+          atProvider(script)
+              .replace("export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...\n", export(key))
+              .replace("http://worker.example.com:8080/events", receiver.url("/events")));
+
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(receiver.at("/events"))
+                      .anyMatch(event -> event.body().contains("new.jpg")));
+    }
+  }
+
+  @Test
+  void anAlertAndAHeartbeatArrive() throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      run(
+          commands("alerts.md", "Send alerts", "Add a heartbeat")
+              .replaceAll("https://\\w+\\.example\\.com", receiver.url("")));
+
+      assertThat(receiver.at("/my-topic")).isNotEmpty();
+      await().untilAsserted(() -> assertThat(receiver.at("/ping/my-check")).isNotEmpty());
+    }
+  }
+
+  @Test
+  void filesAreImportedCopiedAndExportedWithoutAMount() throws Exception {
+    run(
+        "mkdir site out; echo home >site/index.html; SOURCE=site TARGET=out\n"
+            + commands("migrate-volumes.md", "Import a directory")
+            + commands(
+                "volume-files.md",
+                "Copy files in",
+                "List, print and copy out",
+                "Remove and restore")
+            + commands("migrate-volumes.md", "Export a volume"));
+
+    assertThat(home.resolve("out/index.html")).hasContent("home");
+    assertThat(home.resolve("out/www/index.html")).hasContent("home");
+  }
+
+  /** Starts an S3 server outside the installation, whose bucket has the object old.jpg. */
+  private AccessKey startProvider(String bucket) throws Exception {
+    provider.startAll();
+    provider.awaitReady(Duration.ofMinutes(2));
+    Path content = Files.writeString(home.resolve("old.jpg"), "a photo");
+    try (TrivetClient client = TestClients.connect(provider.endpoints())) {
+      client.blobs().createBucket(bucket);
+      var _ = client.blobs().put(bucket, "old.jpg", () -> Files.newInputStream(content));
+      return client.access().createAccessKey("customer");
+    }
+  }
+
+  private String atProvider(String script) {
+    return script.replaceAll(
+        "https://(s3|minio)\\.example\\.com(:9000)?",
+        "http://" + provider.s3Endpoints().getFirst());
+  }
+
+  private static String export(AccessKey key) {
+    return "export AWS_ACCESS_KEY_ID='%s' AWS_SECRET_ACCESS_KEY='%s'\n"
+        .formatted(key.getAccessKeyId(), key.getSecretAccessKey());
+  }
+
+  private String run(String printed) throws IOException, InterruptedException {
+    return installation.run(printed);
+  }
+
   private static String commands(String page, String... headings) throws IOException {
     StringBuilder script = new StringBuilder();
     for (String heading : headings) {
@@ -144,45 +244,5 @@ final class HowToIT {
             .toList();
     assertThat(blocks).as("the %s blocks of '%s'", language, heading).isNotEmpty();
     return blocks;
-  }
-
-  /** Returns the standard output of a script, which stops at the first command that fails. */
-  private String run(String printed) throws IOException, InterruptedException {
-    String script =
-        printed
-            .replace("10.0.0.1:2379", node.endpoint())
-            .replace("10.0.0.1:9000", node.s3Endpoint());
-    assertThat(script).as("addresses other than the test's node").doesNotContain("10.0.0.");
-    Path out = Files.createTempFile(home, "out", ".txt");
-    Path err = Files.createTempFile(home, "err", ".txt");
-    ProcessBuilder builder =
-        new ProcessBuilder("bash", "-exo", "pipefail", "-c", script).directory(home.toFile());
-    builder.environment().clear();
-    builder
-        .environment()
-        .putAll(
-            Map.of(
-                "HOME",
-                home.toString(),
-                "XDG_CONFIG_HOME",
-                home.resolve(".config").toString(),
-                "PATH",
-                home.resolve("bin") + ":" + System.getenv("PATH"),
-                "JAVA_HOME",
-                System.getProperty("java.home"),
-                "TRIVET_TIMEOUT",
-                "120",
-                "AWS_EC2_METADATA_DISABLED",
-                "true"));
-    Process process = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
-    try {
-      assertThat(process.waitFor(4, TimeUnit.MINUTES) && process.exitValue() == 0)
-          .as("succeeded:%n%s%s", Files.readString(out), Files.readString(err))
-          .isTrue();
-      return Files.readString(out);
-    } finally {
-      process.descendants().forEach(ProcessHandle::destroy);
-      process.destroyForcibly();
-    }
   }
 }

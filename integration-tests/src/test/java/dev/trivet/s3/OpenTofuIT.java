@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class OpenTofuIT {
   private static final Path HOW_TO = Path.of("../docs/how-to/s3.md");
-  private static final String EXAMPLE_ENDPOINT = "http://127.0.0.1:9000";
+  private static final String EXAMPLE_ENDPOINT = "https://10.0.0.1:9000";
 
   @TempDir private Path directory;
 
