@@ -28,6 +28,16 @@ public final class FrameBuffer {
     return memory.slice(0, bytes);
   }
 
+  /**
+   * As {@link #slice}, for bytes that will be sent. They start in the middle of a page if there is
+   * room. In the socket they follow a frame header, and on some AMD processors the kernel's copy is
+   * several times slower if its target lies a few bytes further into a page than its source.
+   */
+  synchronized ByteBuffer sliceToSend(int bytes) {
+    requireReferenced();
+    return memory.slice(Math.min(BufferQuota.ALIGNMENT / 2, memory.capacity() - bytes), bytes);
+  }
+
   public boolean isLarge() {
     return memory.capacity() > BufferQuota.MEDIUM_BYTES;
   }

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +99,7 @@ final class ServedConnection implements FrameService.Buffers {
     }
     receiveDeadlineNanos = System.nanoTime() + FRAME_NANOS;
     ByteBuffer payload;
-    while ((payload = reader.next(this)) == null) {
+    while ((payload = reader.next(bytes -> lend(bytes, FrameBuffer::slice))) == null) {
       socket.await(
           transport.flush() ? DetachedSocket.READABLE : DetachedSocket.WRITABLE,
           receiveDeadlineNanos);
@@ -120,6 +121,10 @@ final class ServedConnection implements FrameService.Buffers {
 
   @Override
   public ByteBuffer apply(int bytes) {
+    return lend(bytes, FrameBuffer::sliceToSend);
+  }
+
+  private ByteBuffer lend(int bytes, BiFunction<FrameBuffer, Integer, ByteBuffer> view) {
     if (bytes <= BUFFER_BYTES && !isSmallLent) {
       isSmallLent = true;
       return small.slice(0, bytes);
@@ -128,7 +133,7 @@ final class ServedConnection implements FrameService.Buffers {
     // The wait for a buffer is not the sender's fault.
     receiveDeadlineNanos = System.nanoTime() + FRAME_NANOS;
     borrowed.add(buffer);
-    return buffer.slice(bytes);
+    return view.apply(buffer, bytes);
   }
 
   private void releaseBuffers() {
