@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
-/** The manual's links, anchors and class names lead somewhere. */
+/** The manual's links, anchors, class names and commands lead somewhere. */
 final class ManualTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
@@ -33,6 +34,10 @@ final class ManualTest {
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern PAGE_PATH = Pattern.compile("\\bdocs/[\\w/-]+\\.md");
   private static final Pattern WORD = Pattern.compile("\\w+");
+
+  /** The arguments of a command, up to where the shell or the code span ends it. */
+  private static final Pattern COMMAND =
+      Pattern.compile("(?m)(?:^ *|`|[|&;] )(?:\\./)?trivet ([a-z][^`|&;#\\n]*)");
 
   /** A type with at least two words in its name, optionally with its package or a member. */
   private static final Pattern TYPE =
@@ -113,6 +118,41 @@ final class ManualTest {
     }
 
     assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void commandsAndOptionsExist() throws IOException {
+    CommandLine root = Main.all();
+    List<String> unknown = new ArrayList<>();
+    int count = 0;
+    for (Path page : pages()) {
+      for (String arguments : matches(COMMAND, Files.readString(page))) {
+        count++;
+        // The launcher passes these two to other programs.
+        if (!arguments.matches("(chaos|test)\\b.*") && !isKnown(root, arguments)) {
+          unknown.add(ROOT.relativize(page) + ": trivet " + arguments);
+        }
+      }
+    }
+
+    assertThat(count).isGreaterThan(300);
+    assertThat(unknown).isEmpty();
+  }
+
+  private static boolean isKnown(CommandLine root, String arguments) {
+    CommandLine command = root;
+    for (String word : arguments.replaceAll("'[^']*'| -- .*", "").split(" ", -1)) {
+      if (word.matches("[a-z][a-z0-9-]*") && !command.getSubcommands().isEmpty()) {
+        command = command.getSubcommands().get(word);
+        if (command == null) {
+          return false;
+        }
+      } else if (word.startsWith("--")
+          && command.getCommandSpec().findOption(word.replaceAll("=.*", "")) == null) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static boolean isOnClassPath(String simpleName) throws IOException {

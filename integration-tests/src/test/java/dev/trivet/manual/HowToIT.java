@@ -85,7 +85,7 @@ final class HowToIT {
         "echo on >config; tar -c ./config | trivet volume import db -; rm config; trivet volume create db-wal");
 
     run(commands("snapshots.md", "Take a snapshot", "Clone a volume", "Roll back"));
-    run(blocks("snapshots.md", "Get a file back", "sh").getLast());
+    run(commands("snapshots.md", "Get a file back"));
 
     assertThat(home.resolve("config")).hasContent("on");
     assertThat(run("trivet volume snapshot ls db -o value"))
