@@ -12,7 +12,7 @@ import java.util.Locale;
  */
 public final class ControlGroup {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
-  private static final String THROTTLED = "nr_throttled ";
+  private static final boolean IS_VERSION_2 = Files.exists(ROOT.resolve("cgroup.controllers"));
   private static final long PERIOD_MICROS = 100_000;
 
   private final Path group;
@@ -25,28 +25,33 @@ public final class ControlGroup {
 
   /** What is limited. */
   public enum Resource {
-    CPU("cpu.cfs_quota_us", "cpu.stat"),
-    MEMORY("memory.limit_in_bytes", "memory.failcnt");
+    CPU("cpu.cfs_quota_us", "cpu.max"),
+    MEMORY("memory.limit_in_bytes", "memory.max");
 
     private final String limit;
-    private final String witness;
 
-    Resource(String limit, String witness) {
-      this.limit = limit;
-      this.witness = witness;
+    Resource(String version1Limit, String version2Limit) {
+      this.limit = IS_VERSION_2 ? version2Limit : version1Limit;
     }
 
     private Path parent() {
-      return ROOT.resolve(name().toLowerCase(Locale.ROOT));
+      return IS_VERSION_2 ? ROOT : ROOT.resolve(name().toLowerCase(Locale.ROOT));
     }
   }
 
-  /** Why cgroups cannot be used; empty if they can. */
+  /** Why cgroups cannot be used; empty if they can. In version 2, this enables the controllers. */
   public static String obstacle() {
     for (Resource resource : Resource.values()) {
-      if (!Files.isWritable(resource.parent().resolve("cgroup.procs"))
-          || !Files.exists(resource.parent())) {
-        return resource.parent() + " is not a control group (version 1) that may be written";
+      if (!Files.isWritable(resource.parent().resolve("cgroup.procs"))) {
+        return resource.parent() + " is not a control group that may be written";
+      }
+    }
+    if (IS_VERSION_2) {
+      try {
+        Files.writeString(ROOT.resolve("cgroup.subtree_control"), "+cpu +memory");
+      } catch (IOException e) {
+        return "cannot enable the controllers of %s (%s); in a container, run .ci/prepare-cgroups first"
+            .formatted(ROOT, e.getMessage());
       }
     }
     return "";
@@ -90,21 +95,34 @@ public final class ControlGroup {
 
   /** How often the limit was hit. */
   public long met() throws IOException {
-    List<String> lines = Files.readAllLines(group.resolve(resource.witness));
     return switch (resource) {
-      case CPU ->
-          lines.stream()
-              .filter(line -> line.startsWith(THROTTLED))
-              .mapToLong(line -> Long.parseLong(line.substring(THROTTLED.length())))
-              .sum();
-      case MEMORY -> Long.parseLong(lines.getFirst());
+      case CPU -> counter("cpu.stat", "nr_throttled ");
+      case MEMORY ->
+          IS_VERSION_2 ? counter("memory.events", "max ") : counter("memory.failcnt", "");
     };
+  }
+
+  private long counter(String file, String prefix) throws IOException {
+    return Long.parseLong(valueIn(group.resolve(file), prefix));
+  }
+
+  private static String valueIn(Path file, String prefix) throws IOException {
+    return Files.readAllLines(file).stream()
+        .filter(line -> line.startsWith(prefix))
+        .findFirst()
+        .orElseThrow(() -> new IOException(file + " has no line that starts with '" + prefix + "'"))
+        .substring(prefix.length());
   }
 
   /** Moves all processes out and removes the group. */
   public void remove() throws IOException {
+    // In version 2, a container's root group takes no processes once it has controllers.
+    Path outside =
+        IS_VERSION_2
+            ? Path.of(ROOT.toString(), valueIn(Path.of("/proc/self/cgroup"), "0::"))
+            : resource.parent();
     for (String pid : Files.readAllLines(group.resolve("cgroup.procs"))) {
-      Files.writeString(resource.parent().resolve("cgroup.procs"), pid);
+      Files.writeString(outside.resolve("cgroup.procs"), pid);
     }
     Files.deleteIfExists(group);
   }
