@@ -20,6 +20,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
+import dev.trivet.nio.internal.vfs.TransferBuffer;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Sharing;
 import java.io.IOException;
@@ -31,8 +32,11 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.ClosedWatchServiceException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystemAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -42,10 +46,13 @@ import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -186,6 +193,73 @@ final class NioVolumesIT {
   }
 
   @Test
+  void aForgottenStreamIsClosedAndKeepsItsWrites() throws IOException {
+    try (FileSystem files =
+        node.open(node.newVolume(CreateVolumeRequest.newBuilder().setQuotaBytes(1 << 20)))) {
+      Path removed = files.getPath("removed");
+      Path kept = files.getPath("kept");
+      Files.newOutputStream(kept).write('x');
+      Files.newOutputStream(removed, CREATE, SYNC).write(new byte[800_000]);
+      assertThat(Files.newInputStream(removed).read()).isZero();
+
+      Files.delete(removed);
+
+      await()
+          .pollInterval(Duration.ofMillis(500))
+          .ignoreExceptionsInstanceOf(FileSystemException.class)
+          .untilAsserted(
+              () -> {
+                System.gc();
+                assertThat(Files.write(files.getPath("next"), new byte[800_000])).hasSize(800_000);
+              });
+      assertThat(kept).hasContent("x");
+    }
+  }
+
+  @Test
+  void aListingContinuesAfterAFailure() throws IOException {
+    try (FileSystem files = node.open(node.newVolume())) {
+      Files.createSymbolicLink(files.getPath("/a"), files.getPath("missing"));
+      Path file = Files.createFile(files.getPath("/b"));
+
+      try (DirectoryStream<Path> empty =
+          Files.newDirectoryStream(files.getPath("/"), each -> Files.size(each) == 0)) {
+        Iterator<Path> entries = empty.iterator();
+
+        assertThatThrownBy(entries::hasNext).isInstanceOf(DirectoryIteratorException.class);
+        assertThat(entries).toIterable().containsExactly(file);
+      }
+    }
+  }
+
+  @Test
+  void copiesAreCompleteWhenOthersHoldAllLargeBuffers() throws IOException {
+    byte[] content = new byte[600_001];
+    new Random(1).nextBytes(content);
+    List<TransferBuffer> held =
+        Stream.generate(() -> new TransferBuffer(content.length)).limit(100).toList();
+
+    try (FileSystem one = node.open(node.newVolume());
+        FileSystem other = node.open(node.newVolume())) {
+      Path copy = Files.copy(Files.write(one.getPath("file"), content), other.getPath("copy"));
+      try (FileChannel in = FileChannel.open(copy);
+          FileChannel out = FileChannel.open(one.getPath("back"), CREATE, WRITE)) {
+        out.transferFrom(in, 0, content.length / 2);
+        out.write(ByteBuffer.wrap(content).position(content.length / 2), content.length / 2);
+      }
+
+      assertThat(held.getLast().bytes().capacity()).isEqualTo(16 << 10);
+      assertThat(Files.readAllBytes(copy)).isEqualTo(content);
+      assertThat(Files.readAllBytes(one.getPath("back"))).isEqualTo(content);
+    } finally {
+      held.forEach(TransferBuffer::close);
+    }
+    try (TransferBuffer later = new TransferBuffer(content.length)) {
+      assertThat(later.bytes().capacity()).isEqualTo(256 << 10);
+    }
+  }
+
+  @Test
   void manyVirtualThreadsAppendAndReplaceAtomically() throws Exception {
     try (FileSystem files = node.open(node.newVolume());
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -317,6 +391,35 @@ final class NioVolumesIT {
       for (FileSystem files : List.of(patient, hasty)) {
         await().until(() -> Files.exists(files.getPath("/")));
         assertThat(Files.writeString(files.getPath("file"), "new", CREATE, SYNC)).hasContent("new");
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void anInterruptedThreadStoresEverythingWhenItClosesTheFileSystem(@TempDir Path data)
+      throws Exception {
+    try (TestNode own = new TestNode(data)) {
+      String volume = own.newVolume();
+      FileSystem files = own.open(volume);
+      Files.newOutputStream(files.getPath("file")).write('x');
+      FutureTask<Boolean> closing =
+          new FutureTask<>(
+              () -> {
+                Thread.currentThread().interrupt();
+                files.close();
+                return Thread.interrupted();
+              });
+
+      own.cluster.stop("n1");
+      Thread.startVirtualThread(closing);
+      // Outlasts the second for which other calls wait after an interrupt.
+      Thread.sleep(1500);
+      own.cluster.start("n1");
+
+      assertThat(closing.get()).as("the interrupt status").isTrue();
+      try (FileSystem next = own.open(volume)) {
+        assertThat(next.getPath("file")).hasContent("x");
       }
     }
   }

@@ -4,8 +4,11 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import dev.trivet.nio.internal.vfs.Handle;
 import dev.trivet.nio.internal.vfs.OpenMode;
+import dev.trivet.nio.internal.vfs.TransferBuffer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
@@ -35,11 +38,15 @@ final class VolumeChannel extends FileChannel {
     T run() throws IOException;
   }
 
+  /** As in the JDK, an unreachable channel is closed. A lock keeps its channel reachable. */
+  private static final Cleaner CLEANER = Cleaner.create();
+
   final VolumeFileSystem fileSystem;
   final Handle handle;
 
   private final OpenMode mode;
   private final boolean closesOnInterrupt;
+  private final Cleaner.Cleanable cleanup;
   private final ReentrantLock positionLock = new ReentrantLock();
 
   /** Used only within {@link #positioned}. */
@@ -50,6 +57,7 @@ final class VolumeChannel extends FileChannel {
     this.handle = handle;
     this.mode = handle.mode();
     this.closesOnInterrupt = closesOnInterrupt;
+    this.cleanup = CLEANER.register(this, handle::closeIfLeaked);
   }
 
   static VolumeChannel open(
@@ -236,12 +244,13 @@ final class VolumeChannel extends FileChannel {
     }
     requireNotNegative(Math.min(offset, count));
     long length = Math.clamp(size() - offset, 0, count);
-    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(length, Handle.MAX_TRANSFER_BYTES));
     long done = 0;
-    while (read(clear(buffer, length - done), offset + done) > 0) {
-      done += target.write(buffer.flip());
-      if (buffer.hasRemaining()) {
-        break;
+    try (TransferBuffer buffer = new TransferBuffer(length)) {
+      while (read(buffer.clear(length - done), offset + done) > 0) {
+        done += target.write(buffer.bytes().flip());
+        if (buffer.bytes().hasRemaining()) {
+          break;
+        }
       }
     }
     return done;
@@ -258,16 +267,13 @@ final class VolumeChannel extends FileChannel {
         source instanceof VolumeChannel file
             ? Math.clamp(file.size() - file.position(), 0, count)
             : count;
-    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(length, Handle.MAX_TRANSFER_BYTES));
     long done = 0;
-    while (source.read(clear(buffer, length - done)) > 0) {
-      done += write(buffer.flip(), offset + done);
+    try (TransferBuffer buffer = new TransferBuffer(length)) {
+      while (source.read(buffer.clear(length - done)) > 0) {
+        done += write(buffer.bytes().flip(), offset + done);
+      }
     }
     return done;
-  }
-
-  private static ByteBuffer clear(ByteBuffer buffer, long limit) {
-    return buffer.clear().limit((int) Math.min(buffer.capacity(), limit));
   }
 
   /** Copies a file into this empty one. A large one of the same volume shares its extents. */
@@ -319,6 +325,7 @@ final class VolumeChannel extends FileChannel {
     } finally {
       fileSystem.locks.removeAll(handle.inode(), this);
       fileSystem.untrack(this);
+      cleanup.clean();
     }
   }
 
@@ -357,6 +364,8 @@ final class VolumeChannel extends FileChannel {
       IOException failure = new AsynchronousCloseException();
       failure.initCause(e);
       throw failure;
+    } finally {
+      Reference.reachabilityFence(this);
     }
   }
 

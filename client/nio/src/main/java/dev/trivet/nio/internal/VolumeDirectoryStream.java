@@ -2,7 +2,6 @@ package dev.trivet.nio.internal;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import com.google.common.collect.AbstractIterator;
 import com.google.protobuf.ByteString;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.nio.internal.vfs.NameCodec;
@@ -12,6 +11,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.NoSuchElementException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -42,12 +42,33 @@ final class VolumeDirectoryStream implements DirectoryStream<Path> {
     isClosed = true;
   }
 
-  private final class Entries extends AbstractIterator<Path> {
+  /** After a failure, such as a timeout, the iteration can continue. */
+  private final class Entries implements Iterator<Path> {
     private Iterator<DirectoryName> page = Collections.emptyIterator();
     private ByteString last = ByteString.EMPTY;
+    private @Nullable Path upcoming;
+    private boolean isAtEnd;
 
     @Override
-    protected @Nullable Path computeNext() {
+    public boolean hasNext() {
+      if (upcoming == null && !isAtEnd) {
+        upcoming = find();
+        isAtEnd = upcoming == null;
+      }
+      return !isAtEnd;
+    }
+
+    @Override
+    public Path next() {
+      Path entry = hasNext() ? upcoming : null;
+      if (entry == null) {
+        throw new NoSuchElementException();
+      }
+      upcoming = null;
+      return entry;
+    }
+
+    private @Nullable Path find() {
       try {
         while (!isClosed && (page.hasNext() || turnPage())) {
           last = page.next().name();
@@ -56,7 +77,7 @@ final class VolumeDirectoryStream implements DirectoryStream<Path> {
             return entry;
           }
         }
-        return endOfData();
+        return null;
       } catch (IOException e) {
         throw new DirectoryIteratorException(e);
       }

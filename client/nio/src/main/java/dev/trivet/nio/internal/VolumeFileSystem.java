@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static java.util.Objects.requireNonNull;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.common.collect.MapMaker;
 import dev.trivet.nio.internal.vfs.Inodes;
 import dev.trivet.nio.internal.vfs.Names;
 import dev.trivet.nio.internal.vfs.Volume;
@@ -18,10 +19,10 @@ import java.nio.file.WatchService;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -44,8 +45,9 @@ final class VolumeFileSystem extends FileSystem {
   private final Thread exitHook = new Thread(this::syncQuietly, "trivet-files-exit");
   private final ReentrantLock closing = new ReentrantLock();
 
-  /** The open channels and watch services. */
-  private final Set<Closeable> resources = ConcurrentHashMap.newKeySet();
+  /** The open channels and watch services, for as long as they are reachable. */
+  private final Set<Closeable> resources =
+      Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
 
   private volatile boolean isOpen = true;
 

@@ -49,7 +49,11 @@ final class Calls {
     QUERY,
     CHANGE,
     /** A change that frees something, and so runs even if it is abandoned. */
-    RELEASE
+    RELEASE,
+    /**
+     * The last commit of a session. An interrupt does not end the wait, as that would lose data.
+     */
+    LAST_COMMIT
   }
 
   interface Task<T extends @Nullable Object> {
@@ -77,7 +81,7 @@ final class Calls {
     submit(call);
     if (!awaitEnd(call, timeout) && abandon(call)) {
       String outcome = kind == Kind.QUERY ? "" : "; the call may still take effect";
-      if (Thread.currentThread().isInterrupted()) {
+      if (kind != Kind.LAST_COMMIT && Thread.currentThread().isInterrupted()) {
         throw new InterruptedIOException("interrupted while waiting for the cluster" + outcome);
       }
       throw ErrorCode.DEADLINE_EXCEEDED.exception(
@@ -102,7 +106,9 @@ final class Calls {
       waited = System.nanoTime() - began;
       if (Thread.interrupted()) {
         isInterrupted = true;
-        limit = Math.min(limit, waited + INTERRUPT_GRACE_NANOS);
+        if (call.kind != Kind.LAST_COMMIT) {
+          limit = Math.min(limit, waited + INTERRUPT_GRACE_NANOS);
+        }
       }
     }
     if (isInterrupted) {

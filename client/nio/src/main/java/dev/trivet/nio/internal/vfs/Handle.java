@@ -1,5 +1,7 @@
 package dev.trivet.nio.internal.vfs;
 
+import static org.slf4j.MarkerFactory.getMarker;
+
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
@@ -14,15 +16,20 @@ import dev.trivet.proto.sharing.LockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
+import java.nio.file.ClosedFileSystemException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An open file or directory. The core never gets a program's buffer, because a call may go on after
  * its caller has left. Thread-safe.
  */
 public final class Handle {
+  private static final Logger LOG = LoggerFactory.getLogger(Handle.class);
+
   /** The most that one call reads or writes. A larger array is humongous in a small heap. */
   public static final int MAX_TRANSFER_BYTES = 256 << 10;
 
@@ -153,7 +160,16 @@ public final class Handle {
    * @param offset ignored if the handle appends
    */
   public int write(long offset, ByteBuffer source) throws IOException {
-    byte[] copy = new byte[Math.min(source.remaining(), MAX_TRANSFER_BYTES)];
+    if (mode.appends()) {
+      // In smaller parts, another append could come between them.
+      return write(offset, source, new byte[Math.min(source.remaining(), MAX_TRANSFER_BYTES)]);
+    }
+    try (TransferBuffer buffer = new TransferBuffer(source.remaining())) {
+      return write(offset, source, buffer.bytes().array());
+    }
+  }
+
+  private int write(long offset, ByteBuffer source, byte[] copy) throws IOException {
     source.get(source.position(), copy);
     int count =
         call(
@@ -277,16 +293,35 @@ public final class Handle {
     }
   }
 
+  /**
+   * Closes a handle that the program has dropped. If its writes cannot be stored, it stays open, so
+   * that the next sync of the volume retries them or reports the failure.
+   */
+  public void closeIfLeaked() {
+    if (isClosed) {
+      return;
+    }
+    try {
+      if (mode.writes()) {
+        call(Calls.Kind.QUERY, this::flush);
+      }
+      close();
+    } catch (IOException | ClosedFileSystemException e) {
+      LOG.debug(getMarker("Handle.leaked-file-not-closed"), "failed to close {}", path, e);
+    }
+  }
+
+  private boolean flush(FileSystem files) {
+    if (mode.writes()) {
+      files.flush(inode, Futures::join);
+    }
+    return true;
+  }
+
   private boolean flushAndFree() throws IOException {
     users.writeLock().lock();
     try {
-      return volume.core.use(
-          files -> {
-            if (mode.writes()) {
-              files.flush(inode, Futures::join);
-            }
-            return true;
-          });
+      return volume.core.use(this::flush);
     } finally {
       users.writeLock().unlock();
       try {

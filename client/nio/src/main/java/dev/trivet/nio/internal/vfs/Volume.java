@@ -213,11 +213,14 @@ public final class Volume {
     return result;
   }
 
-  /** Commits everything that was written, unless that takes longer than the limit. */
+  /**
+   * Commits everything that was written, unless that takes longer than the limit. Ignores
+   * interrupts.
+   */
   public void sync(Duration limit) throws IOException {
     try {
       if (!isReadOnly()) {
-        calls.run(Calls.Kind.CHANGE, limit, isAbandoned -> core.syncAll(), result -> {});
+        calls.run(Calls.Kind.LAST_COMMIT, limit, isAbandoned -> core.syncAll(), result -> {});
       }
     } catch (TrivetException | ErrnoException e) {
       throw Errnos.toException(e, name, null);
