@@ -53,7 +53,7 @@ final class VolumeCloneCommand implements Callable<Integer> {
             .setIfAbsent(ifAbsent)
             .build();
     try (TrivetClient client = connection.connect()) {
-      VolumeCommand.print(client.volumes().create(request), output);
+      VolumeOutput.print(client.volumes().create(request), output);
       return 0;
     }
   }

@@ -1,16 +1,12 @@
 package dev.trivet.cli.volume;
 
 import dev.trivet.cli.internal.files.FilesCommand;
-import dev.trivet.cli.internal.output.ClaimColumn;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.Table;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.SharingModes;
-import dev.trivet.client.volumes.MountStates;
-import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.DeleteVolumeResponse;
@@ -19,7 +15,6 @@ import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.Sharing;
-import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
@@ -102,7 +97,7 @@ public final class VolumeCommand {
       if (root != null) {
         request.setRoot(root);
       }
-      print(client.volumes().create(request.build()), output);
+      VolumeOutput.print(client.volumes().create(request.build()), output);
       return 0;
     }
   }
@@ -127,26 +122,10 @@ public final class VolumeCommand {
         return 0;
       }
       if (isTrash) {
-        printTrash(volumes, output);
+        VolumeOutput.printTrash(volumes, output);
         return 0;
       }
-      Table table =
-          new Table(
-              "VOLUME", "BYTES", "QUOTA", "FILES", "MOUNTED", "CREATED", "OWNER", "DEAD", "HOST");
-      for (VolumeRecord volume : volumes) {
-        table.row(
-            volume.getName(),
-            volume.getUsedBytes(),
-            quota(volume),
-            volume.getInodeCount(),
-            mounted(volume),
-            Instant.ofEpochMilli(volume.getCreatedMillis()),
-            owner(volume),
-            volume.getDeadBytes(),
-            host(volume));
-      }
-      ClaimColumn.addTo(table, volumes.stream().map(VolumeRecord::getClaim).toList());
-      table.print(output);
+      VolumeOutput.printTable(volumes, output);
       return 0;
     }
   }
@@ -164,88 +143,9 @@ public final class VolumeCommand {
       output.show(
           () -> volume,
           () -> List.of(Long.toString(volume.getUsedBytes())),
-          () -> printDetails(volume, output));
+          () -> VolumeOutput.printDetails(volume, output));
       return 0;
     }
-  }
-
-  private static void printDetails(VolumeRecord volume, Output output) {
-    output.line("name:     " + volume.getName());
-    output.line("size:     " + volume.getUsedBytes() + " bytes");
-    output.line("quota:    " + quota(volume) + (volume.getQuotaBytes() == 0 ? "" : " bytes"));
-    output.line(
-        "held:     %d bytes in each copy: %d live, %d in snapshots, %d dead and waiting to be freed"
-            .formatted(
-                volume.getUsedBytes() + volume.getSnapshotBytes() + volume.getDeadBytes(),
-                volume.getUsedBytes(),
-                volume.getSnapshotBytes(),
-                volume.getDeadBytes()));
-    output.line("files:    " + volume.getInodeCount());
-    List<String> holders = printable(MountStates.holders(volume));
-    output.line("mounted:  " + (holders.isEmpty() ? mounted(volume) : holders.getFirst()));
-    holders.stream().skip(1).forEach(holder -> output.line("          " + holder));
-    output.line("shared:   " + (volume.getShared() ? "yes" : "no"));
-    if (volume.getShared()) {
-      output.line("sharing:  " + SharingModes.nameOf(volume.getSharing()));
-    }
-    output.line("created:  " + Instant.ofEpochMilli(volume.getCreatedMillis()));
-    output.line("owner:    " + owner(volume));
-    output.line("durable:  at " + Durabilities.nameOf(volume.getDurability()));
-    output.line(
-        "snapshots: %d, schedule %s"
-            .formatted(
-                volume.getSnapshots().getCount(),
-                SnapshotSchedules.format(volume.getSnapshotSchedule())));
-    if (volume.hasMappedConflict()) {
-      output.line(
-          "conflict: two mounts wrote the mapped file with inode %s at %s"
-              .formatted(
-                  Long.toUnsignedString(volume.getMappedConflict().getInode()),
-                  Instant.ofEpochMilli(volume.getMappedConflict().getReportedMillis())));
-    }
-    if (volume.hasClaim()) {
-      output.line("claim:    " + ClaimColumn.text(volume.getClaim()));
-    }
-    if (!volume.getClonedFrom().isEmpty()) {
-      output.line("clone of: " + volume.getClonedFrom());
-    }
-  }
-
-  private static String mounted(VolumeRecord volume) {
-    if (volume.getSessionId() == 0) {
-      return "no";
-    }
-    return MountStates.isAnyLapsed(volume) ? "lapsed" : "yes";
-  }
-
-  /** Trivet's mounts describe themselves as "HOST, details". */
-  private static String host(VolumeRecord volume) {
-    List<String> hosts =
-        printable(volume.getHoldersList()).stream().map(holder -> holder.split(",", 2)[0]).toList();
-    return hosts.isEmpty() ? "-" : String.join(",", hosts);
-  }
-
-  /** Another user may have chosen the text, so it must not control the terminal. */
-  private static List<String> printable(List<String> holders) {
-    return holders.stream()
-        .filter(holder -> !holder.isEmpty())
-        .map(holder -> holder.replaceAll("\\p{Cc}", "?"))
-        .toList();
-  }
-
-  private static void printTrash(List<VolumeRecord> volumes, Output output) {
-    Table table = new Table("VOLUME", "ID", "BYTES", "REMOVED", "EXPIRES", "OWNER");
-    for (VolumeRecord volume : volumes) {
-      table.row(
-          volume.getName(),
-          volume.getId(),
-          volume.getUsedBytes(),
-          Instant.ofEpochMilli(volume.getRemovedMillis()),
-          Instant.ofEpochMilli(volume.getPurgeMillis()),
-          owner(volume));
-    }
-    ClaimColumn.addTo(table, volumes.stream().map(VolumeRecord::getClaim).toList());
-    table.print(output);
   }
 
   @Command(
@@ -312,7 +212,7 @@ public final class VolumeCommand {
     }
     try (TrivetClient client = connection.connect()) {
       VolumeRecord volume = client.volumes().update(change.build());
-      print(volume, output);
+      VolumeOutput.print(volume, output);
       if (sharing != null && !volume.getShared()) {
         output.hint("The volume is not shared, so its mode has no effect until you add --shared.");
       }
@@ -337,7 +237,8 @@ public final class VolumeCommand {
           boolean purge) {
     try (TrivetClient client = connection.connect()) {
       if (purge && isOnlyInTrash(client, name)) {
-        printPurged(client.volumes().purge(PurgeTrash.newBuilder().setName(name).build()), output);
+        VolumeOutput.printPurged(
+            client.volumes().purge(PurgeTrash.newBuilder().setName(name).build()), output);
         return 0;
       }
       DeleteVolumeResponse removed = client.volumes().delete(name, purge);
@@ -349,7 +250,7 @@ public final class VolumeCommand {
                     Instant.ofEpochSecond(removed.getTrashed().getPurgeMillis() / 1000), name));
         output.hint(
             "The trash holds "
-                + describe(removed.getTrash())
+                + VolumeOutput.describe(removed.getTrash())
                 + "; 'trivet volume purge --all' frees the space.");
       }
       return 0;
@@ -384,7 +285,7 @@ public final class VolumeCommand {
                   "Which volume of this name, see 'volume ls --trash' (default: the one removed last).")
           long id) {
     try (TrivetClient client = connection.connect()) {
-      print(
+      VolumeOutput.print(
           client
               .volumes()
               .undelete(
@@ -413,50 +314,10 @@ public final class VolumeCommand {
       throw ErrorCode.INVALID_ARGUMENT.exception("give either NAME or --all");
     }
     try (TrivetClient client = connection.connect()) {
-      printPurged(
+      VolumeOutput.printPurged(
           client.volumes().purge(PurgeTrash.newBuilder().setName(name).setAll(all).build()),
           output);
       return 0;
     }
-  }
-
-  private static void printPurged(TrashSummary purged, Output output) {
-    output.show(
-        () -> purged,
-        () -> List.of(Long.toString(purged.getVolumeCount())),
-        () -> output.line("purged " + describe(purged)));
-  }
-
-  private static String describe(TrashSummary trash) {
-    long count = trash.getVolumeCount();
-    return count
-        + (count == 1 ? " volume with " : " volumes with ")
-        + trash.getSizeBytes()
-        + " bytes";
-  }
-
-  static void print(VolumeRecord volume, Output output) {
-    output.show(
-        () -> volume,
-        () -> List.of(volume.getName()),
-        () ->
-            output.line(
-                "volume "
-                    + volume.getName()
-                    + ", quota "
-                    + quota(volume)
-                    + (volume.getShared() ? ", shared" : "")
-                    + (volume.getShared() && volume.getSharing() == Sharing.SHARING_DELEGATED
-                        ? ", delegated"
-                        : "")
-                    + (volume.getOwner().isEmpty() ? "" : ", owner " + volume.getOwner())));
-  }
-
-  private static String owner(VolumeRecord volume) {
-    return volume.getOwner().isEmpty() ? "-" : volume.getOwner();
-  }
-
-  private static String quota(VolumeRecord volume) {
-    return volume.getQuotaBytes() == 0 ? "none" : Long.toString(volume.getQuotaBytes());
   }
 }
