@@ -49,12 +49,7 @@ final class InterruptedCommandsIT {
 
   @AfterAll
   static void stopNode() {
-    if (client != null) {
-      client.close();
-    }
-    if (cluster != null) {
-      cluster.close();
-    }
+    TestClients.close(client, cluster);
   }
 
   @AfterEach

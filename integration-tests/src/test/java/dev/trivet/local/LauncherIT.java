@@ -44,12 +44,7 @@ final class LauncherIT {
 
   @AfterAll
   static void stop() {
-    if (client != null) {
-      client.close();
-    }
-    if (cluster != null) {
-      cluster.close();
-    }
+    TestClients.close(client, cluster);
   }
 
   @Test

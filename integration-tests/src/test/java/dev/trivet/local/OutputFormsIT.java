@@ -287,12 +287,7 @@ final class OutputFormsIT {
     if (office != null) {
       office.close();
     }
-    if (client != null) {
-      client.close();
-    }
-    if (cluster != null) {
-      cluster.close();
-    }
+    TestClients.close(client, cluster);
     if (receiver != null) {
       receiver.close();
     }

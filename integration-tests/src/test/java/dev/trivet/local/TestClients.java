@@ -3,6 +3,7 @@ package dev.trivet.local;
 import dev.trivet.client.TrivetClient;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients for tests that expect a response. With the default timeout such a test would assert the
@@ -20,5 +21,17 @@ public final class TestClients {
 
   public static TrivetClient.Builder builder(List<String> endpoints) {
     return TrivetClient.builder(endpoints).deadline(TIMEOUT);
+  }
+
+  /**
+   * Ends a test's client and then its cluster. Either is null if the setup did not get that far.
+   */
+  public static void close(@Nullable TrivetClient client, @Nullable LocalCluster cluster) {
+    if (client != null) {
+      client.close();
+    }
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Volumes;
 import dev.trivet.local.LocalCluster;
+import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.OpenSessionRequest;
@@ -52,12 +53,7 @@ final class LargeSnapshotIT {
 
   @AfterAll
   static void stop() {
-    if (client != null) {
-      client.close();
-    }
-    if (cluster != null) {
-      cluster.close();
-    }
+    TestClients.close(client, cluster);
   }
 
   @ParameterizedTest

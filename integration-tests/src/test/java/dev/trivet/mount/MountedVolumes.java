@@ -45,12 +45,7 @@ abstract class MountedVolumes {
 
   @AfterAll
   static void stopCluster() {
-    if (client != null) {
-      client.close();
-    }
-    if (cluster != null) {
-      cluster.close();
-    }
+    TestClients.close(client, cluster);
   }
 
   @BeforeEach
