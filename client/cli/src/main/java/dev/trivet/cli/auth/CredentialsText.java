@@ -35,6 +35,7 @@ final class CredentialsText {
 
   private static final Pattern ASSIGNMENT =
       Pattern.compile("(?:export |set |\\$env:|- )?([\\w \\t]{1,80})[=:](.*)");
+  private static final Pattern POSITION = Pattern.compile(" at line \\d+ column \\d+");
   private static final Pattern QUOTED = Pattern.compile("([\"'])(.*?)\\1(?:\\s+#.*)?");
 
   private final Set<String> ids = new HashSet<>();
@@ -87,8 +88,10 @@ final class CredentialsText {
     Struct.Builder json = Struct.newBuilder();
     try {
       JsonFormat.parser().merge(text, json);
-    } catch (InvalidProtocolBufferException _) {
-      throw invalid("is not valid JSON");
+    } catch (InvalidProtocolBufferException e) {
+      // The rest of the parser's message may quote the input.
+      Matcher position = POSITION.matcher(String.valueOf(e.getMessage()));
+      throw invalid("is not valid JSON" + (position.find() ? position.group() : ""));
     }
     return json.build();
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -50,5 +51,11 @@ final class CredentialsTextTest {
     assertThatThrownBy(() -> CredentialsText.parse(text))
         .isInstanceOf(TrivetException.class)
         .hasMessageNotContaining("hidden");
+  }
+
+  @Test
+  void aJsonErrorNamesItsPosition() {
+    assertThatThrownBy(() -> CredentialsText.parse("{\n\"hidden\" 1}"))
+        .hasMessageEndingWith("is not valid JSON at line 2 column 11");
   }
 }
