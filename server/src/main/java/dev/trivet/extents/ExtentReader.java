@@ -104,8 +104,23 @@ final class ExtentReader implements AutoCloseable {
   void readInto(long offset, ByteBuffer target) {
     requireRange(offset, target.remaining());
     long end = offset + target.remaining();
+    if (target.isDirect() && offset % blockBytes == 0 && target.remaining() >= Disk.BUFFER_BYTES) {
+      readWholeBlocks(offset, target);
+    }
     while (target.hasRemaining()) {
       var _ = piece(end - target.remaining(), end, target::put);
+    }
+  }
+
+  /** Reads without a copy, and advances the target's position up to the first bad block. */
+  private void readWholeBlocks(long offset, ByteBuffer target) {
+    int length = target.remaining() - target.remaining() % blockBytes;
+    ByteBuffer blocks = target.slice(target.position(), length);
+    try {
+      int intact = disk.callInPlace(() -> verified(blocks, offset, offset + length)).remaining();
+      target.position(target.position() + intact);
+    } catch (IOException _) {
+      // The caller reads the range again in pieces, which finds and reports the bad block.
     }
   }
 

@@ -58,6 +58,23 @@ final class LocalExtentsTest {
   }
 
   @Test
+  void aLargeReadIntoADirectBufferStopsBeforeABadBlock() throws IOException {
+    byte[] payload = Bytes.random(new Random(8), 1_000_001);
+    Bytes.store(open(), ID, payload);
+    ByteBuffer target = ByteBuffer.allocateDirect(payload.length - BLOCK + 7);
+
+    try (ExtentReader reader = ExtentReader.open(new Disk(), file(), ID)) {
+      reader.readInto(BLOCK, target.position(7));
+      assertThat(target.flip().position(7)).isEqualTo(ByteBuffer.wrap(payload).position(BLOCK));
+
+      Bytes.flip(file(), 500_000);
+      assertFails(ErrorCode.DATA_CORRUPT, () -> reader.readInto(0, target.clear()));
+      assertThat(target.position()).isBetween(400_000, 500_000);
+      assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(payload, 0, target.limit()));
+    }
+  }
+
+  @Test
   void theCountFollowsWritesAndDeletions() throws IOException {
     LocalExtents local = open();
     Bytes.store(local, ID, new byte[1]);

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * size would be humongous objects for the garbage collector. Thread-safe.
  */
 final class BufferPool {
+  private static final int PAGE_BYTES = 4096;
+
   private final int bufferBytes;
   private final Semaphore permits;
   private final Deque<ByteBuffer> free = new ConcurrentLinkedDeque<>();
@@ -26,7 +28,17 @@ final class BufferPool {
       return null;
     }
     ByteBuffer buffer = free.pollFirst();
-    return buffer == null ? ByteBuffer.allocateDirect(bufferBytes) : buffer.clear();
+    return buffer == null ? allocate() : buffer.clear();
+  }
+
+  /**
+   * Starts at a page boundary. On some AMD processors, the copy from the socket is several times
+   * slower if its target lies a few bytes further into a page than its source.
+   */
+  private ByteBuffer allocate() {
+    return ByteBuffer.allocateDirect(bufferBytes + 2 * PAGE_BYTES)
+        .alignedSlice(PAGE_BYTES)
+        .slice(0, bufferBytes);
   }
 
   void giveBack(ByteBuffer buffer) {
