@@ -24,6 +24,18 @@ services:
       resources:
         limits: {memory: 512M}
 
+  # Optional: an idle container on every server. In a failover, the new server then has the image and is on the network already.
+  # Docker can otherwise wait 12 s for the lost server while it joins the network.
+  keep-network:
+    image: ${MARIADB_IMAGE:-mariadb:11.4}
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
+    entrypoint: [sleep, "2147483647"]
+    user: "65534"
+    stop_signal: SIGKILL
+    volumes: [{type: tmpfs, target: /var/lib/mysql}]  # instead of the image's anonymous volume
+    networks: [clients]
+    deploy: {mode: global, endpoint_mode: dnsrr}
+
 networks:
   clients:
     driver: overlay
