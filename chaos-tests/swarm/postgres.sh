@@ -50,6 +50,7 @@ stop_commits() {
 }
 first_commit_after() { awk -v since="$1" '$1 > since {print $2; found = 1; exit} END {exit !found}' "$work/committed"; } # ... MILLIS
 await_commits() { within "$1" "commits go on" first_commit_after "$(now_ms)"; } # await_commits SECONDS
+longest_gap() { awk 'NR > 1 && $2 - last > most {most = $2 - last} {last = $2} END {print most}' "$work/committed"; } # in ms
 
 require_every_commit() {
   local lost
