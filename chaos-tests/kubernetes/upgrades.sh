@@ -51,14 +51,15 @@ test_upgrade_preempts() {
 }
 
 test_released_chart() {
-  local n released=$IMAGE
+  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-d611d8b1.tar}
   if kubectl get namespace/trivet &>/dev/null; then replace_lab; fi
   mkdir released
   git -C "$home" archive d611d8b1:deploy/helm | tar -C released -x
-  if [[ -n ${RELEASED_ARCHIVE:-} ]]; then
+  if [[ -n ${RELEASED_ARCHIVE:-} || -s $archive ]]; then
     released=trivet:0.3.0
-    for n in 1 2 3; do lab load "$n" "$RELEASED_ARCHIVE"; done
+    for n in 1 2 3; do lab load "$n" "$archive"; done
   fi
+  say "the chart of 0.3.0 runs $released"
   helm install trivet ./released -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
   # That chart lacks the class that today's example names. The upgrade creates the real one.
   kubectl create -f - <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "trivet-delegated"}, "provisioner": "csi.trivet.dev"}'

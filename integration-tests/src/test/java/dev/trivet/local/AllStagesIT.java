@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code trivet test --all} in a checkout in which only the stage {@code short-runs} passes. */
+/** {@code trivet test --all} in a checkout of stand-ins, in which the Maven stage fails. */
 @Tag("system")
 final class AllStagesIT {
   private static final String COMMIT =
@@ -28,8 +28,9 @@ final class AllStagesIT {
     run(
         """
         mkdir bin chaos-tests
-        echo 'echo maven >>../started; exit 1' >bin/mvn
-        echo 'echo short-runs >>../started' >chaos-tests/short-runs
+        echo 'echo integration AIT BIT; echo lab short-runs' >chaos-tests/stages
+        echo 'echo maven >>../started; echo "$@" >../arguments; exit 1' >bin/mvn
+        echo 'echo $1 >>../started; echo built >>$IMAGE_ARCHIVE' >chaos-tests/lab
         echo target >.gitignore
         chmod +x bin/* chaos-tests/*
         git init -q && git add .
@@ -40,9 +41,35 @@ final class AllStagesIT {
   @Test
   void aPassedStageIsLeftOutOnlyOnTheSameCommit() throws Exception {
     assertThat(startedStages()).containsExactly("maven", "short-runs");
+    assertThat(directory.resolve("arguments")).content().contains("-Pall", "-Dit.test=AIT,BIT ");
     assertThat(startedStages()).containsExactly("maven");
     run(COMMIT);
     assertThat(startedStages()).containsExactly("maven", "short-runs");
+  }
+
+  @Test
+  void theImageIsKeptOnlyOnTheSameCommit() throws Exception {
+    Path image = directory.resolve("checkout/deploy/target/swarm-image.tar");
+    assertThat(startedStages()).contains("short-runs");
+    assertThat(startedStages()).doesNotContain("short-runs");
+    assertThat(image).hasContent("built");
+    run(COMMIT);
+    assertThat(startedStages()).contains("short-runs");
+    assertThat(image).hasContent("built");
+  }
+
+  @Test
+  void everyRealStageCanBeRun() throws Exception {
+    Path scripts = Path.of("../chaos-tests").toAbsolutePath();
+    run("'" + scripts.resolve("stages") + "' >../stages");
+    List<String> stages = Files.readAllLines(directory.resolve("stages"));
+
+    assertThat(stages).anyMatch(stage -> stage.contains(" " + getClass().getSimpleName()));
+    assertThat(stages)
+        .map(stage -> stage.split(" ", 2)[0])
+        .filteredOn(kind -> !List.of("build", "unit", "integration").contains(kind))
+        .contains("swarm/operations", "kubernetes/run")
+        .allSatisfy(script -> assertThat(scripts.resolve(script)).isExecutable());
   }
 
   @Test
