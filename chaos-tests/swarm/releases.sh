@@ -76,7 +76,7 @@ upgrade_as_printed() { # upgrade_as_printed [OPTION...]: while the database comm
   runs_new_image || fail "a service still has the old image"
   level=$(sed -n "s/^| ${image#*:} | [^|]* | \([0-9]*\) |.*/\1/p" "$home/docs/how-to/upgrade.md")
   wrapped swarm status -o json "$@" >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
-  grep -q "\"feature_level\":${level}[,}]" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
+  grep -q "\"feature_level\":$level\b" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
   database=$(container_of 1 postgres_db)
   on 1 service update --detach --no-resolve-image --force --constraint-add node.hostname==n1 postgres_db >/dev/null
   within 180 "the database works after a restart" has_new_database "$database"
