@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Reads swarm secrets, which Docker gives only to services. A helper on the manager mounts them,
@@ -35,10 +36,7 @@ public final class SecretReader {
                     .put("SecretName", name)
                     .put("File", Map.of("Name", name, "UID", "0", "GID", "0", "Mode", 0400))));
     String managerId = session.managerId();
-    if (!new SwarmNode(session.manager().get("/nodes/" + managerId)).isUsable()) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "this manager is drained, paused or not ready, so it cannot read Trivet's secrets; use another manager");
-    }
+    requireUsable(session, managerId);
     try (HelperTask helper =
         new HelperTask(
             session,
@@ -55,6 +53,23 @@ public final class SecretReader {
       Map<String, String> contents = new HashMap<>();
       ids.keySet().forEach(name -> contents.put(name, cat(session.manager(), container, name)));
       return contents;
+    }
+  }
+
+  /** After the swarm has elected a leader, a server's state is unknown until it reports again. */
+  private static void requireUsable(SwarmSession session, String managerId) {
+    Supplier<SwarmNode> manager = () -> new SwarmNode(session.manager().get("/nodes/" + managerId));
+    session
+        .progress()
+        .await(
+            "this manager has reported to the swarm's leader",
+            () ->
+                manager.get().state().equals("unknown")
+                    ? List.of("its state is unknown")
+                    : List.of());
+    if (!manager.get().isUsable()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "this manager is drained, paused or not ready, so it cannot read Trivet's secrets; use another manager");
     }
   }
 
