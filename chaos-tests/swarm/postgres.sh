@@ -24,6 +24,7 @@ deploy_postgres() {
   on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" postgres
   await_postgres
 }
+is_on_network() { [[ -n $(container_of "$1" postgres_keep-network) ]]; } # is_on_network SERVER
 await_postgres() {
   sql_servers 1 2 3
   within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'
