@@ -12,6 +12,8 @@ import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UpdateVolume;
+import java.util.concurrent.CompletableFuture;
+import dev.trivet.files.internal.content.OpenFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -79,6 +81,27 @@ final class BufferedSharingIT {
     await().ignoreException(TrivetException.class).untilAsserted(() -> mount.flush(file));
 
     assertThat(other.read(file)).containsExactly(1, 2);
+  }
+
+  @Test
+  void anOutageDoesNotPileUpWriteBacks() {
+    long file = openOnBoth();
+    OpenFiles files = mount.shared.files().openFiles();
+    CompletableFuture<Void> outage = new CompletableFuture<>();
+    mount.channel.beforeMutate = request -> outage.thenApply(_ -> request).join();
+    try {
+      append(file, 1);
+      CompletableFuture<Void> pending = files.require(file).flush();
+      for (int round = 0; round < 100; round++) {
+        files.proposeDue();
+      }
+      append(file, 2);
+
+      assertThat(pending.getNumberOfDependents()).isLessThan(10);
+    } finally {
+      outage.complete(null);
+    }
+    await().untilAsserted(() -> assertThat(other.read(file)).containsExactly(1, 2));
   }
 
   @Test

@@ -8,6 +8,12 @@ import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.Sharing;
+import dev.trivet.local.CommandRun;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.SplittableRandom;
+import java.util.ArrayList;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +34,7 @@ final class DelegatedJournalsIT {
     final SharingMount mount;
     final String name;
     final long inode;
-    int size;
+    final ByteArrayOutputStream content = new ByteArrayOutputStream();
 
     Log(SharingMount mount, String name) {
       this.mount = mount;
@@ -39,15 +45,17 @@ final class DelegatedJournalsIT {
 
     /** Returns whether several fsyncs have returned without a commit. */
     boolean append() {
-      mount.write(inode, size, InProcessMounts.bytes(PAGE));
+      byte[] page = new byte[PAGE];
+      new SplittableRandom(inode + content.size()).nextBytes(page);
+      mount.write(inode, content.size(), page);
       mount.run(files -> files.sync(inode));
-      size += PAGE;
+      content.writeBytes(page);
       return mount.shared.uncommittedBytes() >= 3 * PAGE;
     }
   }
 
   @Test
-  void readersSnapshotsAndASurvivorSeeTheFsyncsOfAllOwners() throws IOException {
+  void theFsyncsOfAllOwnersOutlastCleaningAndReachEveryCopy(@TempDir Path repository) throws IOException {
     try (InProcessNode node = new InProcessNode()) {
       Volumes volumes = node.client().volumes();
       var _ =
@@ -68,11 +76,37 @@ final class DelegatedJournalsIT {
         var _ = volumes.snapshots().create("one", List.of(VOLUME));
         assertStored(node, VOLUME + "@one", logs);
 
+        await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
+          appendToJournals(logs);
+          node.clean();
+          return node.cleanerCommands() >= 3;
+        });
+        logs.forEach(log -> assertContent(log.mount, List.of(log)));
+
+        appendToJournals(logs);
+        backup(node, repository, "create");
+        backup(node, repository, "restore", "--volume", VOLUME, "--as", "copy");
+        try (SharingMount copy = new SharingMount(node, "copy")) {
+          assertContent(copy, logs);
+        }
+
         appendToJournals(logs);
         a.expire();
-        logs.forEach(log -> assertThat(b.content(log.name)).hasSize(log.size));
+        assertContent(b, logs);
       }
     }
+  }
+
+  private static void backup(InProcessNode node, Path repository, String... arguments) {
+    List<String> words = new ArrayList<>(List.of("backup"));
+    words.addAll(List.of(arguments));
+    words.addAll(List.of("--repo", repository.toString(), "--endpoints", node.endpoints().getFirst()));
+    CommandRun run = CommandRun.of(words.toArray(String[]::new));
+    assertThat(run.code()).as(run.err()).isZero();
+  }
+
+  private static void assertContent(SharingMount reader, List<Log> logs) {
+    logs.forEach(log -> assertThat(reader.content(log.name)).isEqualTo(log.content.toByteArray()));
   }
 
   private static void appendToJournals(List<Log> logs) {
@@ -91,7 +125,7 @@ final class DelegatedJournalsIT {
                   .getAttributes(request)
                   .getAttributes()
                   .getSizeBytes())
-          .isEqualTo(log.size);
+          .isEqualTo(log.content.size());
     }
   }
 }

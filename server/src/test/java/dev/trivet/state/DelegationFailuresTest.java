@@ -29,6 +29,11 @@ import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.internal.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.store.Table;
+import dev.trivet.extents.Sweeper;
+import java.util.function.Function;
+import dev.trivet.store.Rows;
+import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.layout.Layout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -181,6 +186,42 @@ final class DelegationFailuresTest {
     assertThat(volume.accept(removal).getVolume().getUsedBytes()).isOne();
     assertThat(RowCounts.count(volume.store, Table.JOURNAL)).isZero();
     assertThat(RowCounts.count(volume.store, Table.DELEGATION)).isZero();
+  }
+
+  @Test
+  void theSweeperKeepsUploadsForTheOldestOfAVolumesJournals() {
+    JournalRecord older = openJournal(B);
+    long limit = volume.query(Sweeper::uploadsExpiredBefore);
+    volume.pass(2, A, B);
+    openJournal(A);
+    volume.pass(2, A, B);
+    assertThat(volume.query(Sweeper::uploadsExpiredBefore)).isEqualTo(limit);
+
+    volume.accept(command("journal { seal_all {} }"));
+    replayAndClose(older, giveBack(0, 1));
+
+    assertThat(volume.query(Sweeper::uploadsExpiredBefore)).isEqualTo(limit + 2000);
+  }
+
+  @Test
+  void aMovesFenceWaitsForTheJournalsOfAllMounts() {
+    List<JournalRecord> journals = List.of(openJournal(A), openJournal(B));
+    Command.Builder layout = Command.newBuilder();
+    for (int id = 1; id <= Layout.COPIES; id++) {
+      layout.getLayoutBuilder().getCreateBuilder().addMembersBuilder().setName("n" + id).setMemberId(id);
+    }
+    volume.accept(layout);
+    Command.Builder fence = command("layout { fence_epoch: 1 }");
+    Function<Rows, Boolean> acceptsOldUpload = rows -> Layout.accepts(rows, new ExtentId(0, 1));
+
+    for (JournalRecord journal : journals) {
+      volume.accept(fence);
+      assertThat(volume.query(acceptsOldUpload)).isTrue();
+      replayAndClose(journal, giveBack(0, 1));
+    }
+    volume.accept(fence);
+
+    assertThat(volume.query(acceptsOldUpload)).isFalse();
   }
 
   @Test
