@@ -4,23 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.Volumes;
+import dev.trivet.local.CommandRun;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.Sharing;
-import dev.trivet.local.CommandRun;
 import java.io.ByteArrayOutputStream;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.SplittableRandom;
-import java.util.ArrayList;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Two owners of one volume, whose last fsyncs are only in their replicated journals. */
 @Tag("system")
@@ -55,7 +55,8 @@ final class DelegatedJournalsIT {
   }
 
   @Test
-  void theFsyncsOfAllOwnersOutlastCleaningAndReachEveryCopy(@TempDir Path repository) throws IOException {
+  void theFsyncsOfAllOwnersOutlastCleaningAndReachEveryCopy(@TempDir Path repository)
+      throws IOException {
     try (InProcessNode node = new InProcessNode()) {
       Volumes volumes = node.client().volumes();
       var _ =
@@ -76,11 +77,15 @@ final class DelegatedJournalsIT {
         var _ = volumes.snapshots().create("one", List.of(VOLUME));
         assertStored(node, VOLUME + "@one", logs);
 
-        await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
-          appendToJournals(logs);
-          node.clean();
-          return node.cleanerCommands() >= 3;
-        });
+        await()
+            .pollInSameThread()
+            .pollInterval(Duration.ofMillis(1))
+            .until(
+                () -> {
+                  appendToJournals(logs);
+                  node.clean();
+                  return node.cleanerCommands() >= 3;
+                });
         logs.forEach(log -> assertContent(log.mount, List.of(log)));
 
         appendToJournals(logs);
@@ -100,7 +105,8 @@ final class DelegatedJournalsIT {
   private static void backup(InProcessNode node, Path repository, String... arguments) {
     List<String> words = new ArrayList<>(List.of("backup"));
     words.addAll(List.of(arguments));
-    words.addAll(List.of("--repo", repository.toString(), "--endpoints", node.endpoints().getFirst()));
+    words.addAll(
+        List.of("--repo", repository.toString(), "--endpoints", node.endpoints().getFirst()));
     CommandRun run = CommandRun.of(words.toArray(String[]::new));
     assertThat(run.code()).as(run.err()).isZero();
   }

@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.Sweeper;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.JournalHolder;
 import dev.trivet.journal.OfflineReplay;
@@ -25,18 +26,17 @@ import dev.trivet.proto.journal.JournalOperations;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
+import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.layout.Layout;
 import dev.trivet.state.volumes.internal.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
-import dev.trivet.store.Table;
-import dev.trivet.extents.Sweeper;
-import java.util.function.Function;
 import dev.trivet.store.Rows;
-import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.layout.Layout;
+import dev.trivet.store.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -208,7 +208,12 @@ final class DelegationFailuresTest {
     List<JournalRecord> journals = List.of(openJournal(A), openJournal(B));
     Command.Builder layout = Command.newBuilder();
     for (int id = 1; id <= Layout.COPIES; id++) {
-      layout.getLayoutBuilder().getCreateBuilder().addMembersBuilder().setName("n" + id).setMemberId(id);
+      layout
+          .getLayoutBuilder()
+          .getCreateBuilder()
+          .addMembersBuilder()
+          .setName("n" + id)
+          .setMemberId(id);
     }
     volume.accept(layout);
     Command.Builder fence = command("layout { fence_epoch: 1 }");

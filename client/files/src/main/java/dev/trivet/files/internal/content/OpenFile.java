@@ -24,6 +24,8 @@ import dev.trivet.proto.files.Write;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,9 @@ public final class OpenFile extends BufferedFile {
 
   /** The rounds of {@link OpenFiles#proposeDue} until its buffer is written back. */
   int roundsLeft;
+
+  /** The last write-back for which no caller waits. */
+  Future<?> backgroundFlush = CompletableFuture.completedFuture(null);
 
   /** Whether the kernel has written back mapped pages of it. */
   public volatile boolean hasMappedWrites;

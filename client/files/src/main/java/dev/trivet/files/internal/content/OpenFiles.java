@@ -175,7 +175,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   }
 
   private void flushInBackground(OpenFile file) {
-    var unused =
+    file.backgroundFlush =
         file.flush()
             .exceptionally(
                 failure -> {
@@ -306,7 +306,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   public void proposeDue() {
     synchronized (cache) {
       for (OpenFile file : unclean()) {
-        if (file.isJournaled() || ownership.owns(file.number())) {
+        if (file.isJournaled() || ownership.owns(file.number()) || !file.backgroundFlush.isDone()) {
           continue;
         }
         if (file.roundsLeft == 1) {
