@@ -47,6 +47,9 @@ configure_vm_link() { # configure_vm_link INTERFACE ADDRESS...
 # create_vm [COMMAND...]: makes a root disk and an empty data disk, and boots. COMMAND may first add files to $vm_root.
 create_vm() {
   mkdir -p "$vm_root"
+  # The files are written in place, because an AOT cache depends on the order of a directory's entries.
+  mkfs.ext4 -q "$vm_dir/root.disk" 6G >/dev/null
+  mount -o loop "$vm_dir/root.disk" "$vm_root"
   tar -C "$vm_root" --numeric-owner -xf "$vm_base"
   install -D -m 600 "$LAB_DIR/ssh/client/id_ed25519.pub" "$vm_root/root/.ssh/authorized_keys"
   echo 'HostKey /etc/ssh/lab' >"$vm_root/etc/ssh/sshd_config.d/lab.conf"
@@ -61,8 +64,7 @@ create_vm() {
   "$@"
   mv "$vm_root"/boot/vmlinuz-* "$vm_dir/kernel"
   mv "$vm_root"/boot/initrd.img-* "$vm_dir/initrd"
-  mkfs.ext4 -q -d "$vm_root" "$vm_dir/root.disk" 6G >/dev/null
-  rm -rf --one-file-system "$vm_root"
+  umount "$vm_root"
   truncate -s 8G "$vm_dir/data.disk"
   connect_vm
   boot_vm
