@@ -95,8 +95,12 @@ final class LocalMount implements ServedMount {
   }
 
   private static VolumeSession attach(TrivetClient client, OpenSessionRequest.Builder request) {
+    // Resumable sessions belong to the drivers, which retry within their callers' deadlines.
+    Duration timeout =
+        request.getLease().getIsResumable() ? Duration.ZERO : client.configuration().deadline();
     try {
-      return VolumeSession.open(client.channel(), request.setCanShare(true), BootClock::nanoTime);
+      return VolumeSession.open(
+          client.channel(), request.setCanShare(true), timeout, BootClock::nanoTime);
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.VOLUME_IN_USE) {
         throw e;

@@ -1,10 +1,12 @@
 package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
@@ -34,6 +36,25 @@ final class VolumeSessionTest {
 
       assertThat(id).isNotZero();
       assertThat(cluster.calls()).containsExactly("open " + id, "open " + id, "renew " + id);
+    }
+  }
+
+  @Test
+  void openingIsRetriedBeyondTheTimeToLiveOnlyWithALongerTimeout() throws IOException {
+    assertThatThrownBy(() -> openAfterLosingAMinute(Duration.ZERO))
+        .isInstanceOf(TrivetException.class);
+    assertThat(openAfterLosingAMinute(Duration.ofMinutes(5))).isNotZero();
+  }
+
+  /** Returns the session's id. */
+  private static long openAfterLosingAMinute(Duration timeout) throws IOException {
+    LostOpening cluster = new LostOpening();
+    LongSupplier clock = () -> cluster.calls().isEmpty() ? 0 : Duration.ofMinutes(1).toNanos();
+    var request = VolumeSession.request("volume", "test", Duration.ofSeconds(15));
+    try (SmallNode node = SmallNode.with(cluster);
+        TrivetClient client = TrivetClient.connect(List.of(node.endpoint()));
+        VolumeSession session = VolumeSession.open(client.channel(), request, timeout, clock)) {
+      return session.calls().sessionId();
     }
   }
 

@@ -67,7 +67,17 @@ public final class VolumeSession extends ClientSession {
 
   public static VolumeSession open(
       Channel channel, OpenSessionRequest.Builder request, LongSupplier nanoTime) {
-    Duration limit = MARGIN.plusMillis(request.getTtlMillis());
+    return open(channel, request, Duration.ZERO, nanoTime);
+  }
+
+  /** Retries for the session's TTL or for the timeout, whichever is longer. */
+  public static VolumeSession open(
+      Channel channel,
+      OpenSessionRequest.Builder request,
+      Duration timeout,
+      LongSupplier nanoTime) {
+    Duration least = MARGIN.plusMillis(request.getTtlMillis());
+    Duration limit = timeout.compareTo(least) > 0 ? timeout : least;
     return start(channel, SessionGrant.open(channel, request.build(), limit, nanoTime), nanoTime);
   }
 
