@@ -104,23 +104,27 @@ final class ExtentReader implements AutoCloseable {
   void readInto(long offset, ByteBuffer target) {
     requireRange(offset, target.remaining());
     long end = offset + target.remaining();
-    if (target.isDirect() && offset % blockBytes == 0 && target.remaining() >= Disk.BUFFER_BYTES) {
-      readWholeBlocks(offset, target);
-    }
     while (target.hasRemaining()) {
-      var _ = piece(end - target.remaining(), end, target::put);
+      long from = end - target.remaining();
+      if (!tryPieceWithoutCopy(from, target)) {
+        var _ = piece(from, end, target::put);
+      }
     }
   }
 
-  /** Reads without a copy, and advances the target's position up to the first bad block. */
-  private void readWholeBlocks(long offset, ByteBuffer target) {
-    int length = target.remaining() - target.remaining() % blockBytes;
-    ByteBuffer blocks = target.slice(target.position(), length);
+  /** Reads a whole piece into the target, and advances its position up to the first bad block. */
+  private boolean tryPieceWithoutCopy(long from, ByteBuffer target) {
+    if (!target.isDirect() || from % blockBytes != 0 || target.remaining() < Disk.BUFFER_BYTES) {
+      return false;
+    }
+    ByteBuffer piece = target.slice(target.position(), Disk.BUFFER_BYTES);
     try {
-      int intact = disk.callInPlace(() -> verified(blocks, offset, offset + length)).remaining();
-      target.position(target.position() + intact);
+      ByteBuffer intact = disk.callInPlace(() -> verified(piece, from, from + piece.capacity()));
+      target.position(target.position() + intact.remaining());
+      return true;
     } catch (IOException _) {
-      // The caller reads the range again in pieces, which finds and reports the bad block.
+      // The caller reads the piece again, which finds and reports the bad block.
+      return false;
     }
   }
 
