@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -46,9 +47,14 @@ public final class Descriptor implements AutoCloseable {
     Descriptor clone = openFuseDevice();
     try (Arena arena = Arena.ofConfined()) {
       long original = arena.allocateFrom(ValueLayout.JAVA_INT, number).address();
-      var _ =
-          Libc.require(
-              Libc.call("ioctl", clone.number, FUSE_DEV_IOC_CLONE, original), "clone /dev/fuse");
+      int result = Libc.call("ioctl", clone.number, FUSE_DEV_IOC_CLONE, original);
+      if (result == -Errno.ENOSYS) {
+        // QEMU's user-mode emulation lacks this call. With one channel, the unanswered requests
+        // of a process that dies fail only when the connection ends.
+        clone.close();
+        return duplicate();
+      }
+      var _ = Libc.require(result, "clone /dev/fuse");
       return clone;
     } catch (IOException e) {
       clone.close();
