@@ -14,6 +14,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,15 @@ final class FrameHandshake extends ByteToMessageDecoder {
 
   /** Sends an error and closes the connection. Thread-safe. */
   static void reject(ChannelHandlerContext context, TrivetException error) {
+    if (!context.executor().inEventLoop()) {
+      // With two tasks, the event loop could answer another frame before it closes the connection.
+      try {
+        context.executor().execute(() -> reject(context, error));
+      } catch (RejectedExecutionException _) {
+        // An event loop that has stopped has closed its connections.
+      }
+      return;
+    }
     ByteBuffer payload = Frames.encodeError(error);
     var _ =
         context.writeAndFlush(
