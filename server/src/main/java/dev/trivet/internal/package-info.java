@@ -1,4 +1,7 @@
-/** The annotation for types of the server that are public without being API. */
+/**
+ * Helpers for all layers of the server, and the annotation for types that are public without being
+ * API.
+ */
 @NullMarked
 package dev.trivet.internal;
 

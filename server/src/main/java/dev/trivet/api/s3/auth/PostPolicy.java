@@ -7,6 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.trivet.internal.JsonErrors;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -58,7 +59,9 @@ final class PostPolicy {
       return policy;
     } catch (DateTimeParseException e) {
       throw invalid("the expiration must be like 2026-01-31T23:59:59Z");
-    } catch (JsonParseException | IllegalArgumentException e) {
+    } catch (JsonParseException e) {
+      throw invalid("it is not valid JSON" + JsonErrors.positionOf(e));
+    } catch (IllegalArgumentException e) {
       throw invalid("it must be JSON in Base64");
     }
   }

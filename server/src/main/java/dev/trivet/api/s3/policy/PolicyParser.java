@@ -9,6 +9,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import dev.trivet.internal.JsonErrors;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import java.util.regex.Pattern;
 final class PolicyParser {
   private static final String RESOURCE_ARN = "arn:aws:s3:::";
   private static final Pattern USER_ARN = Pattern.compile("arn:aws:iam::[^:]*:user/(.+)");
-  private static final Pattern POSITION = Pattern.compile(" at line (\\d+) column (\\d+)");
   private static final Set<String> VERSIONS = Set.of("2012-10-17", "2008-10-17");
   private static final Set<String> POLICY_ELEMENTS = Set.of("Version", "Id", "Statement");
   private static final Set<String> STATEMENT_ELEMENTS =
@@ -198,16 +198,9 @@ final class PolicyParser {
       }
       return document;
     } catch (IOException e) {
-      throw new MalformedPolicyException("The policy is not valid JSON" + positionOf(e) + ".");
+      throw new MalformedPolicyException(
+          "The policy is not valid JSON" + JsonErrors.positionOf(e) + ".");
     }
-  }
-
-  /** Gson has the position only in its message, among advice that is meant for programmers. */
-  private static String positionOf(IOException failure) {
-    Matcher position = POSITION.matcher(String.valueOf(failure.getMessage()));
-    return position.find()
-        ? " near line " + position.group(1) + ", column " + position.group(2)
-        : "";
   }
 
   /** Unlike Gson's tree parser, rejects a repeated name: dropping one could drop a restriction. */
