@@ -4,11 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
-import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.plugin.VolumePlugin;
@@ -16,7 +14,6 @@ import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,14 +43,7 @@ final class PosixFeaturesIT {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
-    Stream.of(
-            ForeignProgram.RSYNC,
-            ForeignProgram.SETCAP,
-            ForeignProgram.SETFACL,
-            ForeignProgram.SETPRIV)
-        .forEach(ForeignProgram::require);
-    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    PosixCases.prepare(directory);
     node = new InProcessNode();
   }
 

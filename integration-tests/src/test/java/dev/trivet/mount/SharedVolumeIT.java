@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,14 +47,7 @@ class SharedVolumeIT {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
-    Stream.of(
-            ForeignProgram.RSYNC,
-            ForeignProgram.SETCAP,
-            ForeignProgram.SETFACL,
-            ForeignProgram.SETPRIV)
-        .forEach(ForeignProgram::require);
-    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    PosixCases.prepare(directory);
     node = new InProcessNode();
   }
 

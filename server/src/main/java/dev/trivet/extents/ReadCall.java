@@ -2,6 +2,7 @@ package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Conditions;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentReadRequest;
@@ -28,8 +29,9 @@ final class ReadCall implements Runnable {
     this.local = local;
     this.request = request;
     this.call = call;
-    call.setOnReadyHandler(this::wake);
-    call.setOnCancelHandler(this::wake);
+    Runnable wake = () -> Conditions.signalAll(lock, changed);
+    call.setOnReadyHandler(wake);
+    call.setOnCancelHandler(wake);
   }
 
   @Override
@@ -61,15 +63,6 @@ final class ReadCall implements Runnable {
       outlet.accept(ByteString.EMPTY);
     }
     return !call.isCancelled();
-  }
-
-  private void wake() {
-    lock.lock();
-    try {
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
   }
 
   private void awaitReady() {

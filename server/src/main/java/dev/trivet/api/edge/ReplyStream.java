@@ -1,6 +1,7 @@
 package dev.trivet.api.edge;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Conditions;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -42,7 +43,7 @@ public final class ReplyStream<A> {
   public static <A> void begin(StreamObserver<A> observer, Writer<A> writer) {
     ServerCallStreamObserver<A> call = (ServerCallStreamObserver<A>) observer;
     ReplyStream<A> replies = new ReplyStream<>(call);
-    call.setOnReadyHandler(replies::wake);
+    call.setOnReadyHandler(() -> Conditions.signalAll(replies.lock, replies.changed));
     call.setOnCancelHandler(replies::cancel);
     var _ =
         Thread.ofVirtual()
@@ -90,15 +91,6 @@ public final class ReplyStream<A> {
       return;
     }
     observer.onCompleted();
-  }
-
-  private void wake() {
-    lock.lock();
-    try {
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
   }
 
   private void cancel() {

@@ -3,6 +3,7 @@ package dev.trivet.api.etcd.coordination;
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Conditions;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.state.entry.Change.KeysChanged;
 import dev.trivet.watch.Interest;
@@ -25,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyEvents implements WatchSink, AutoCloseable {
   private final Context context = Context.current();
-  private final Context.CancellationListener listener = _ -> wake();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
+  private final Context.CancellationListener listener = _ -> Conditions.signalAll(lock, changed);
   private final Queue<Event> events = new ArrayDeque<>();
   private boolean isBehind;
   private @Nullable TrivetException failure;
@@ -132,15 +133,6 @@ final class KeyEvents implements WatchSink, AutoCloseable {
     lock.lock();
     try {
       failure = thrown;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void wake() {
-    lock.lock();
-    try {
       changed.signalAll();
     } finally {
       lock.unlock();
