@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # common.sh sets the variables
-# Runs the manual's commands on the lab's servers, as they are printed. Source it after common.sh; it needs LAB_SSH=1.
+# Runs the manual's commands on the lab's servers, as they are printed. Source it after common.sh; all but `printed` need LAB_SSH=1.
 
 # printed PAGE HEADING [NUMBER]: the shell blocks below a heading, or one of them, with the lab's addresses.
 printed() {
