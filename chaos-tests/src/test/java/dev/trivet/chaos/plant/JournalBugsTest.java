@@ -13,13 +13,16 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -226,17 +229,31 @@ final class JournalBugsTest {
   }
 
   private static Edit call(String owner, String method, String called, Consumer<CodeBuilder> code) {
-    return Edit.call(owner, signature(owner, method), called, code);
+    return Edit.call(owner, signature(owner, method, each -> calls(each, called)), called, code);
   }
 
   private static Edit instead(String owner, String method, Consumer<CodeBuilder> code) {
     return Edit.instead(owner, signature(owner, method), code);
   }
 
+  private static boolean calls(MethodModel method, String called) {
+    return method
+        .code()
+        .orElseThrow()
+        .elementStream()
+        .anyMatch(
+            each -> each instanceof InvokeInstruction call && call.name().equalsString(called));
+  }
+
   private static String signature(String owner, String method) {
+    return signature(owner, method, _ -> true);
+  }
+
+  private static String signature(String owner, String method, Predicate<MethodModel> overload) {
     List<String> found =
         ClassFile.of().parse(bytecode(owner)).methods().stream()
             .filter(each -> each.methodName().equalsString(method))
+            .filter(overload)
             .map(each -> method + each.methodType().stringValue())
             .toList();
     assertThat(found).as("methods %s.%s", owner, method).hasSize(1);
