@@ -468,6 +468,7 @@ def killed_while_dropping():
         descriptor = os.open(f"{A}/file", os.O_WRONLY | os.O_APPEND)
         while True:
             os.write(descriptor, b"line\n")
+            os.fsync(descriptor)  # A delegated mount would collect the appends, and drops would be too rare to catch one.
             time.sleep(0.01)
 
     def read():
@@ -476,6 +477,7 @@ def killed_while_dropping():
             while True:
                 for at in range(0, 4 << 20, 1 << 17):
                     os.pread(descriptor, 1 << 17, at)
+                os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)  # A drop waits only for pages that are being read.
         except OSError:
             pass
 
@@ -504,6 +506,10 @@ def killed_while_dropping():
         eventually(is_stopped_in_a_drop)
         os.kill(victim, signal.SIGKILL)
         eventually(lambda: not family())
+    except AssertionError:
+        os.kill(reader, signal.SIGKILL)  # It would keep the output open.
+        raise
+    else:
         join([reader])
     finally:
         os.kill(appender, signal.SIGKILL)
