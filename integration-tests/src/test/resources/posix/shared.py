@@ -4,6 +4,7 @@ import fcntl
 import functools
 import mmap
 import os
+import random
 import resource
 import signal
 import sqlite3
@@ -462,22 +463,23 @@ def many_dirty_files():
 
 def killed_while_dropping():
     victim = int(sys.argv[4])
-    put(f"{A}/file", bytes(4 << 20))
+    # In a large hole the reader never reaches cached pages. So each drop has much to do, and ends at a page that is being read.
+    size = 1 << 30
+    put(f"{A}/file", b"")
+    os.truncate(f"{A}/file", size)
 
     def append():
         descriptor = os.open(f"{A}/file", os.O_WRONLY | os.O_APPEND)
         while True:
             os.write(descriptor, b"line\n")
-            os.fsync(descriptor)  # A delegated mount would collect the appends, and drops would be too rare to catch one.
             time.sleep(0.01)
 
     def read():
         descriptor = os.open(f"{B}/file", os.O_RDONLY)
         try:
             while True:
-                for at in range(0, 4 << 20, 1 << 17):
+                for at in range(0, size, 1 << 17):
                     os.pread(descriptor, 1 << 17, at)
-                os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)  # A drop waits only for pages that are being read.
         except OSError:
             pass
 
@@ -498,7 +500,7 @@ def killed_while_dropping():
         if b"D" in family():
             return True
         os.kill(victim, signal.SIGCONT)
-        time.sleep(0.05)
+        time.sleep(random.uniform(0, 0.1))  # A fixed pause could stay in step with the mount's timers.
         return False
 
     appender, reader = spawn(append), spawn(read)
