@@ -271,10 +271,13 @@ final class RollingUpgradeIT {
     await().atMost(Nodes.LIMIT).until(() -> !nodes.get("n3").isRunning());
     assertThat(nodes.get("n3").awaitEnd()).isEqualTo(ErrorCode.DATA_TOO_NEW.exitCode());
     // A release looks at the tables before the format, and level 7 creates one for existing data.
+    // Release 0.1.0 passes on the message of RocksDB.
     assertThat(nodes.log("n3"))
         .containsAnyOf(
             "has format " + NEWEST_FORMAT + ", this version reads " + readable,
-            "has tables that this version does not know");
+            readable.equals("3")
+                ? "Column families not opened"
+                : "has tables that this version does not know");
     nodes.start("n3", Version.current());
     nodes.awaitReady();
   }
