@@ -54,12 +54,35 @@ final class Crew implements AutoCloseable {
       boolean knowsAll = i % 2 == 0;
       String endpoint = knowsAll ? "all" : endpoints.get(i / 2 % endpoints.size());
       TrivetClient connection = connect(knowsAll ? endpoints : List.of(endpoint));
-      connections.add(connection);
-      Client client =
-          new Client(connections.size() - 1, endpoint, connection, new Random(seed * 1_000 + i));
-      threads.add(
-          Thread.ofVirtual().name(name + "-" + i).start(() -> run(client, pauseMillis, turn)));
+      add(name + "-" + i, endpoint, connection, seed * 1_000 + i, pauseMillis, turn);
     }
+  }
+
+  /** Starts one more client for each node, which knows only that node. */
+  void startOnEach(
+      String name,
+      List<String> endpoints,
+      Duration deadline,
+      long seed,
+      long pauseMillis,
+      Turn turn) {
+    for (String endpoint : endpoints) {
+      int number = connections.size();
+      TrivetClient connection = Clusters.builder(List.of(endpoint)).deadline(deadline).connect();
+      add(name + "-" + number, endpoint, connection, seed * 1_000 + number, pauseMillis, turn);
+    }
+  }
+
+  private void add(
+      String name,
+      String endpoint,
+      TrivetClient connection,
+      long seed,
+      long pauseMillis,
+      Turn turn) {
+    Client client = new Client(connections.size(), endpoint, connection, new Random(seed));
+    connections.add(connection);
+    threads.add(Thread.ofVirtual().name(name).start(() -> run(client, pauseMillis, turn)));
   }
 
   private void run(Client client, long pauseMillis, Turn turn) {

@@ -8,6 +8,7 @@ import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
 import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,15 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
   private static final int KEYS = 3;
   private static final int CALLS_OF_KEY = 150;
+  private static final long READER_PAUSE_MILLIS = 50;
+
+  /**
+   * Each node gets a client that only reads, for each of these deadlines. A read can only be stale
+   * if it starts after a new leader's write, and the other clients of an old leader are then mostly
+   * waiting for a call that they made earlier.
+   */
+  private static final List<Duration> READER_DEADLINES =
+      List.of(Duration.ofMillis(500), Duration.ofMillis(750));
 
   private final String names = Clusters.unusedName("registers");
   private final AtomicLong turns = new AtomicLong();
@@ -40,7 +50,7 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
    *
    * @param pauseMillis between two calls of a client
    */
-  private record Crowd(int clients, long pauseMillis) {}
+  private record Crowd(int clients, long pauseMillis, List<Duration> readerDeadlines) {}
 
   /** How keys are read. */
   public enum Reads {
@@ -70,7 +80,7 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
         endpoints,
         seed,
         new Floor(200, 0.3),
-        new Crowd(8, 8),
+        new Crowd(8, 8, READER_DEADLINES),
         new KeyRegisters(reads));
   }
 
@@ -81,7 +91,7 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
         endpoints,
         seed,
         new Floor(50, 0.3),
-        new Crowd(6, 15),
+        new Crowd(6, 15, List.of()),
         new BlobRegisters());
   }
 
@@ -92,7 +102,7 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
         endpoints,
         seed,
         new Floor(50, 0.3),
-        new Crowd(6, 15),
+        new Crowd(6, 15, List.of()),
         new S3Registers(s3Endpoints));
   }
 
@@ -100,10 +110,20 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
   public void start() throws InterruptedException {
     store.prepare(endpoints);
     crew.start(name(), endpoints, crowd.clients(), seed, crowd.pauseMillis(), this::turn);
+    for (Duration deadline : crowd.readerDeadlines()) {
+      crew.startOnEach(name(), endpoints, deadline, seed, READER_PAUSE_MILLIS, this::read);
+    }
   }
 
   private boolean turn(Crew.Client client) throws InterruptedException {
-    RegisterCall call = choose(client);
+    return make(client, choose(client));
+  }
+
+  private boolean read(Crew.Client client) throws InterruptedException {
+    return make(client, new RegisterCall.Get(nextKey(client)));
+  }
+
+  private boolean make(Crew.Client client, RegisterCall call) throws InterruptedException {
     Result<RegisterAnswer> result =
         calls.make(client, call, () -> new Result.Answered<>(store.ask(client, call)));
     if (result instanceof Result.Answered<RegisterAnswer>(RegisterAnswer answer)) {
@@ -113,10 +133,13 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
     return false;
   }
 
-  private RegisterCall choose(Crew.Client client) {
+  private String nextKey(Crew.Client client) {
     long turn = turns.getAndIncrement();
-    String key =
-        "%s/%d/%d".formatted(names, turn / (KEYS * CALLS_OF_KEY), client.random().nextInt(KEYS));
+    return "%s/%d/%d".formatted(names, turn / (KEYS * CALLS_OF_KEY), client.random().nextInt(KEYS));
+  }
+
+  private RegisterCall choose(Crew.Client client) {
+    String key = nextKey(client);
     String value = client.number() + "-" + values.incrementAndGet();
     int choice = client.random().nextInt(100);
     String expected = seen.get(key);
