@@ -81,7 +81,8 @@ public final class Plants {
                             MethodTypeDesc.of(FUTURE, ConstantDescs.CD_Object))
                         .areturn())),
         new Plant.Hunt(
-            List.of("pause-cut-leader", "pause-cut-leader", "pause-cut-leader"),
+            // A paused leader mostly steps down before it handles the reads that have queued up.
+            List.of("isolate-leader", "isolate-leader", "isolate-leader", "isolate-leader"),
             List.of("registers"),
             Set.of(
                 "every key behaves as if there were one copy of it",
