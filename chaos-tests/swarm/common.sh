@@ -94,8 +94,16 @@ build_image() { # on server 1
   [[ -z ${IMAGE_ARCHIVE:-} ]] || on 1 save -o "$IMAGE_ARCHIVE" "$image"
 }
 
-# build_with_buildkit ARGUMENT...: on server 1. A newer client needs the plugin of docker-buildx.
-build_with_buildkit() { DOCKER_BUILDKIT=1 ON_TIMEOUT=1500 on 1 build --pull=false --network none "$@"; }
+# build_with_buildkit ARGUMENT...: on server 1, with the first client on the PATH that supports BuildKit.
+build_with_buildkit() {
+  local program
+  for program in ${LAB_DOCKER:-$(type -aP docker)}; do
+    LAB_DOCKER=$program DOCKER_BUILDKIT=1 on 1 build --help &>/dev/null || continue
+    LAB_DOCKER=$program DOCKER_BUILDKIT=1 ON_TIMEOUT=1500 on 1 build --pull=false --network none "$@"
+    return
+  done
+  fail "no Docker client supports BuildKit; install the plugin docker-buildx"
+}
 
 # service_image NAME SERVER...: how a service names an image that these servers have. The two image stores give it different ids, so a
 # mixed lab uses a tag as the installer does: with a port that cannot exist, so that swarm's pull makes no connection.
