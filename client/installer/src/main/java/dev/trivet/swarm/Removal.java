@@ -60,9 +60,7 @@ public final class Removal {
     }
     requireUnused(daemons);
 
-    if (!progress.isDryRun()) {
-      HelperTask.removeAbandoned(session);
-    }
+    removeHelpers(daemons.values());
     for (RepositoryServices.Kind kind : RepositoryServices.Kind.values()) {
       session.repositoryServices().remove(kind, deletesData);
     }
@@ -82,6 +80,7 @@ public final class Removal {
                             .formatted(Server.of(node), HostScript.quote(directory.path()))));
       }
       deleteData(deployment, daemons);
+      removeHelpers(daemons.values()); // Helpers have deleted the data directories.
     }
     return remaining;
   }
@@ -160,19 +159,7 @@ public final class Removal {
               .get("/services" + filter)
               .list()
               .forEach(service -> session.manager().delete("/services/" + service.text("ID")));
-          progress.await(
-              "its containers are gone",
-              () ->
-                  daemons.stream()
-                      .flatMap(
-                          daemon ->
-                              daemon.get("/containers/json" + filter + "&all=1").list().stream())
-                      .map(
-                          container ->
-                              String.join("", container.texts("Names"))
-                                  + " is "
-                                  + container.text("State"))
-                      .toList());
+          progress.await("its containers are gone", () -> removeStopped(filter, daemons));
           progress.await(
               "its networks and configs are gone",
               () -> {
@@ -190,6 +177,36 @@ public final class Removal {
                 return List.of();
               });
         });
+  }
+
+  /**
+   * Removes the matching containers that have stopped, and describes those that remain. Swarm never
+   * removes a container whose server lost power during the removal of its task.
+   */
+  private static List<String> removeStopped(String filter, Collection<Daemon> daemons) {
+    List<String> remaining = new ArrayList<>();
+    for (Daemon daemon : daemons) {
+      for (Json container : daemon.get("/containers/json" + filter + "&all=1").list()) {
+        String state = container.text("State");
+        if (state.equals("running")
+            || !daemon
+                .send("DELETE", "/containers/" + container.text("Id") + "?v=1", null)
+                .isOk()) {
+          remaining.add(String.join("", container.texts("Names")) + " is " + state);
+        }
+      }
+    }
+    return remaining;
+  }
+
+  private void removeHelpers(Collection<Daemon> daemons) {
+    if (progress.isDryRun()) {
+      return;
+    }
+    HelperTask.removeAbandoned(session);
+    for (String filter : HelperTask.CONTAINER_FILTERS) {
+      progress.await("the helper containers are gone", () -> removeStopped("?" + filter, daemons));
+    }
   }
 
   private static void removeDriver(Daemon daemon) {

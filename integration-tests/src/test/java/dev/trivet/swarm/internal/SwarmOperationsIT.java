@@ -184,8 +184,19 @@ final class SwarmOperationsIT {
   @Test
   @Order(6)
   void anotherInstallationFindsTheDirectoriesUntilTheyAreDeleted() throws Exception {
+    // Swarm forgets a task's container if the power fails while it removes the task.
+    for (String options :
+        List.of(
+            "--name trivet-helper-0123abcd.1.forgotten",
+            "--name forgotten-script --label " + HelperTask.LABEL,
+            "--name forgotten-node --label com.docker.stack.namespace=trivet",
+            "--name not-a-trivet-helper-0123abcd.1.forgotten")) {
+      swarm.on(2, "docker create --pull never " + options + " stand-in true");
+    }
     try (Session session = swarm.open(true, false, this::print)) {
       assertThat(new Removal(session, false).run()).isEmpty();
+      assertThat(swarm.on(2, "docker ps -a -f name=forgotten --format {{.Names}}"))
+          .isEqualTo("not-a-trivet-helper-0123abcd.1.forgotten");
       assertThatThrownBy(() -> install(DISK))
           .hasMessageStartingWith("n2 has its data in /srv/new/trivet-n2");
       install("");

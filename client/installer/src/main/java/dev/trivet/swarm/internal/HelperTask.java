@@ -1,9 +1,11 @@
 package dev.trivet.swarm.internal;
 
+import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.Task;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +19,11 @@ import java.util.function.Predicate;
 public final class HelperTask implements AutoCloseable {
   static final String BUSYBOX = "/bin/busybox";
   public static final String LABEL = "dev.trivet.helper";
+
+  /** Match the containers of helper tasks, and those that run a script outside the swarm. */
+  public static final List<String> CONTAINER_FILTERS =
+      List.of(
+          Daemon.filter("name", "^/?trivet-helper-[0-9a-f]{8}[.]"), Daemon.filter("label", LABEL));
 
   private final SwarmSession session;
   private final Service service;
@@ -47,6 +54,10 @@ public final class HelperTask implements AutoCloseable {
         .put("Command", List.of(BUSYBOX, "sh", "-c", script))
         .put("StopSignal", "SIGKILL");
     customize.accept(task);
+    // For the image's volume, Docker would ask every volume driver, and wait for one that is gone.
+    List<Object> mounts = new ArrayList<>(task.list("ContainerSpec", "Mounts"));
+    mounts.add(Map.of("Type", "tmpfs", "Target", "/var/lib/trivet"));
+    task.child("ContainerSpec").put("Mounts", mounts);
     this.service = session.swarm().create(spec);
   }
 
