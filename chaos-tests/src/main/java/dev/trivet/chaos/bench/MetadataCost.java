@@ -117,12 +117,11 @@ public final class MetadataCost {
     create(count, creation);
     long leaderNanos = cpuNanos(leader) - leaderBefore;
     long followerNanos = cpuNanos(follower) - followerBefore;
-    Thread.sleep(rest);
     System.out.printf(
         "%,d %s: each takes %,d bytes of the store, %.2f ms of CPU time on the leader and %.2f ms on a follower%n",
         2 * count,
         kind,
-        (storeBytes(follower) - storeBefore) / (2L * count),
+        (settledStoreBytes(follower, rest) - storeBefore) / (2L * count),
         leaderNanos / 1e6 / count,
         followerNanos / 1e6 / count);
   }
@@ -142,6 +141,19 @@ public final class MetadataCost {
         result.get();
       }
     }
+  }
+
+  /** Waits until the store stops shrinking, because the cleaner may need several intervals. */
+  private static long settledStoreBytes(NodeProcess node, Duration interval)
+      throws InterruptedException {
+    long previous;
+    long current = Long.MAX_VALUE;
+    do {
+      Thread.sleep(interval);
+      previous = current;
+      current = storeBytes(node);
+    } while (current < 0.99 * previous);
+    return current;
   }
 
   /** The size after a full compaction. */
