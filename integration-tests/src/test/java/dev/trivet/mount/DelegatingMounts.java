@@ -30,7 +30,7 @@ final class DelegatingMounts implements AutoCloseable {
   private static final Duration LEASE = Duration.ofSeconds(50);
 
   /** Longer than a claim takes that does not wait. */
-  private static final Duration OFFER_DELAY = Duration.ofMillis(40);
+  private static final Duration FEED_DELAY = Duration.ofMillis(40);
 
   final InProcessNode node;
   final String volume;
@@ -38,6 +38,9 @@ final class DelegatingMounts implements AutoCloseable {
 
   /** Runs before any mount sends a mutation, and may block. */
   volatile Consumer<MutateRequest> beforeMutate = _ -> {};
+
+  /** Whether all changes of other mounts arrive late. Their offers always do. */
+  volatile boolean delaysAllChanges;
 
   private final Map<SharingMount, DelegationMonitor.Account> accounts = new LinkedHashMap<>();
 
@@ -68,8 +71,8 @@ final class DelegatingMounts implements AutoCloseable {
         };
     channel.response =
         response -> {
-          if (response instanceof ChangeFeed feed && hasForeignOffer(feed)) {
-            LockSupport.parkNanos(OFFER_DELAY.toNanos());
+          if (response instanceof ChangeFeed feed && isDelayed(feed)) {
+            LockSupport.parkNanos(FEED_DELAY.toNanos());
           }
           account.received(response);
           return response;
@@ -80,9 +83,10 @@ final class DelegatingMounts implements AutoCloseable {
     accounts.put(new SharingMount(node, request, channel, cacheBytes), account);
   }
 
-  private static boolean hasForeignOffer(ChangeFeed feed) {
+  private boolean isDelayed(ChangeFeed feed) {
     return feed.getChangesList().stream()
-        .anyMatch(change -> !change.getIsOwn() && change.getOfferedCount() > 0);
+        .anyMatch(
+            change -> !change.getIsOwn() && (delaysAllChanges || change.getOfferedCount() > 0));
   }
 
   /** Stops watching a mount that is about to lose its session. The caller closes it. */
@@ -100,6 +104,13 @@ final class DelegatingMounts implements AutoCloseable {
     node.skip(time);
     all().forEach(each -> await().pollDelay(Duration.ZERO).until(each.session::renewNow));
     node.expireUntil(() -> true);
+  }
+
+  /** Waits until every mount has applied the feed up to a position. */
+  void awaitApplied(long position) {
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> all().stream().allMatch(each -> each.position() >= position));
   }
 
   /** Whether the cluster counts an inode as a mount's. */

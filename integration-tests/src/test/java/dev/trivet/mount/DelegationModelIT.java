@@ -58,6 +58,7 @@ final class DelegationModelIT {
     withTwoMounts(
         seed,
         mounts -> {
+          mounts.delaysAllChanges = seed % 6 == 0;
           DelegationProgram program = new DelegationProgram(seed, mounts);
           for (int step = 0; step < STEPS; step++) {
             program.step();

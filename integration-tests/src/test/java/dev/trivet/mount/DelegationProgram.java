@@ -162,7 +162,10 @@ final class DelegationProgram {
   }
 
   private void open(Entry entry) {
+    boolean isNew = !entry.parent().children.containsKey(entry.name());
+    long before = mount.position();
     Node file = tree.open(mount, entry);
+    long after = mount.position();
     if (file != null) {
       Handle handle = new Handle(mount, file, ++lockOwners);
       handles.add(handle);
@@ -172,6 +175,10 @@ final class DelegationProgram {
       }
       if (isOneIn(2) || handles.size() > MAX_HANDLES) {
         close(isOneIn(4) ? handles.getFirst() : handle);
+      }
+      // The model has the name at once, but other mounts are sure to see it only after the close.
+      if (isNew && after > before && handles.contains(handle)) {
+        mounts.awaitApplied(after);
       }
     }
   }

@@ -185,6 +185,10 @@ final class SharingMount implements AutoCloseable {
     return shared.files().owns(inode);
   }
 
+  long position() {
+    return shared.files().sharing().position();
+  }
+
   boolean holdsLease() {
     return node.holdsLease(session.calls().sessionId());
   }
