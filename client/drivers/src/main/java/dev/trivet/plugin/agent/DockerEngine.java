@@ -23,13 +23,18 @@ final class DockerEngine {
   /** Of Docker 20.10. If a daemon no longer supports it, the daemon's oldest version is used. */
   private static final int MINOR_VERSION = 41;
 
+  /** Docker compresses a plugin while it receives it, which takes minutes on a starved server. */
+  private static final int UPLOAD_TIMEOUT_FACTOR = 10;
+
   private final Daemon daemon;
+  private final Duration uploadTimeout;
 
   /** Empty until the first request. The agent restarts with the daemon, so it never changes. */
   private String prefix = "";
 
   DockerEngine(Path socket, Duration timeout) {
     this.daemon = new Daemon(new DaemonAddress.Unix(socket), timeout);
+    this.uploadTimeout = timeout.multipliedBy(UPLOAD_TIMEOUT_FACTOR);
   }
 
   Json get(String path) throws IOException {
@@ -48,8 +53,9 @@ final class DockerEngine {
 
   void postArchive(String path, Path tar) throws IOException {
     long length = Files.size(tar);
-    try (InputStream content = Files.newInputStream(tar)) {
-      var _ = call(path, url -> daemon.upload("POST", url, content, length));
+    try (InputStream content = Files.newInputStream(tar);
+        Daemon uploader = new Daemon(daemon.address(), uploadTimeout)) {
+      var _ = call(path, url -> uploader.upload("POST", url, content, length));
     }
   }
 

@@ -12,6 +12,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,7 @@ final class TestEngine implements AutoCloseable {
   private final ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
   private final Map<String, String> told = new ConcurrentHashMap<>();
   private final List<String> asked = new CopyOnWriteArrayList<>();
+  private final Map<String, Duration> delays = new ConcurrentHashMap<>();
 
   TestEngine(Path socket) throws IOException {
     tells("/version", "{\"MinAPIVersion\":\"1.44\"}");
@@ -34,6 +36,10 @@ final class TestEngine implements AutoCloseable {
 
   void tells(String path, String json) {
     told.put(path, json);
+  }
+
+  void delayResponse(String path, Duration delay) {
+    delays.put(path, delay);
   }
 
   /** Requests that would have changed something: method, path and body. */
@@ -48,12 +54,12 @@ final class TestEngine implements AutoCloseable {
           answer(caller);
         }
       }
-    } catch (IOException _) {
+    } catch (IOException | InterruptedException _) {
       // The server was closed, or the agent disconnected, which its test reports.
     }
   }
 
-  private void answer(SocketChannel caller) throws IOException {
+  private void answer(SocketChannel caller) throws IOException, InterruptedException {
     BufferedReader reader =
         new BufferedReader(new InputStreamReader(Channels.newInputStream(caller), UTF_8));
     List<String> request = List.of(reader.readLine().split(" ", 3));
@@ -78,6 +84,7 @@ final class TestEngine implements AutoCloseable {
     }
     String status = isQuestion && !told.containsKey(path) ? "404 Not Found" : "200 OK";
     String answer = "HTTP/1.0 " + status + "\r\n\r\n" + told.getOrDefault(path, "");
+    Thread.sleep(delays.getOrDefault(path, Duration.ZERO));
     caller.write(ByteBuffer.wrap(answer.getBytes(UTF_8)));
   }
 

@@ -90,6 +90,22 @@ final class VolumeAgentTest {
   }
 
   @Test
+  void theUploadOfTheKeeperMayTakeLongerThanOtherRequests() {
+    Duration timeout = Duration.ofSeconds(3);
+    engine.delayResponse("/plugins/create?name=trivet-keeper", timeout.plusSeconds(1));
+    List<String> log = new ArrayList<>();
+
+    new KeeperPlugin(
+            new DockerEngine(folder.resolve("docker.sock"), timeout),
+            config -> Files.writeString(folder.resolve("plugin.tar"), config),
+            log::add)
+        .install();
+
+    assertThat(log).containsExactly("installing the plugin trivet-keeper");
+    assertThat(changes()).endsWith("POST /plugins/trivet-keeper/enable?timeout=0");
+  }
+
+  @Test
   void aSuccessorThatNeverTookOverIsReplacedAndTheServingDriverStays() {
     engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
     engine.tells(
