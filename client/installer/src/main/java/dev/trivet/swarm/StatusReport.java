@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -230,7 +229,7 @@ public record StatusReport(
               drivers.put(server.toString(), state);
               if (state.contains("No such image")) {
                 problems.add(server + " does not have the image; 'trivet swarm install' copies it");
-              } else if (!Set.of(Drivers.READY, Drivers.OUTDATED).contains(state)) {
+              } else if (!Drivers.isServing(state)) {
                 problems.add("the volume driver on " + server + " is not ready");
               }
             });

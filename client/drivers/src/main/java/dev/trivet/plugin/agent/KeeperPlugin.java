@@ -69,6 +69,10 @@ final class KeeperPlugin {
       if (found == null || !found.flag("Enabled")) {
         engine.post(PLUGIN + "/enable?timeout=0", "");
       }
+      if (backoffNanos > FIRST_BACKOFF.toNanos()) {
+        // The installer reports the warning below until another line names the plugin.
+        log.accept("installed the plugin " + NAME);
+      }
       backoffNanos = FIRST_BACKOFF.toNanos();
     } catch (IOException e) {
       nextAttemptNanos = System.nanoTime() + backoffNanos;

@@ -17,6 +17,10 @@ public final class Drivers {
   /** A driver that cannot hand over its mounts serves until no container uses them. */
   public static final String OUTDATED = "old version, until no container there uses a volume";
 
+  static final String WITHOUT_KEEPER =
+      "no keeper, so mounts end with the driver (see: docker service logs %s)"
+          .formatted(Deployment.AGENT);
+
   private static final String LOG_PREFIX = "volume-agent: ";
   private static final String ANNOUNCED = "the driver runs and is announced";
 
@@ -46,7 +50,12 @@ public final class Drivers {
     }
   }
 
-  /** READY, OUTDATED or a problem, for each server on which the swarm starts tasks. */
+  /** Whether containers can use a driver that is in this state. */
+  public static boolean isServing(String state) {
+    return Set.of(READY, OUTDATED, WITHOUT_KEEPER).contains(state);
+  }
+
+  /** A serving state or a problem, for each server on which the swarm starts tasks. */
   public Map<Server, String> states() {
     Service agent = session.swarm().service(Deployment.AGENT);
     List<Task> tasks = session.swarm().tasks(agent);
@@ -70,23 +79,39 @@ public final class Drivers {
           tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
       return "its agent is " + telling.map(Task::describe).orElse("not updated yet");
     }
-    String last =
-        session.swarm().log(running.get(), 10).stream()
+    List<String> log = session.swarm().log(running.get(), 10);
+    return stateFromLog(log, node.hasVolumeDriver(Deployment.DRIVER));
+  }
+
+  static String stateFromLog(List<String> log, boolean isKnownToSwarm) {
+    List<String> messages =
+        log.stream()
             .filter(line -> line.startsWith(LOG_PREFIX))
-            .reduce((_, later) -> later)
             .map(line -> line.substring(LOG_PREFIX.length()))
-            .orElse("its agent is starting");
+            .toList();
+    String last = messages.isEmpty() ? "its agent is starting" : messages.getLast();
     if (!last.startsWith(ANNOUNCED)) {
       return last;
     }
     // The scheduler reads this list, which a server refreshes every 20 seconds.
-    if (!node.hasVolumeDriver(Deployment.DRIVER)) {
+    if (!isKnownToSwarm) {
       return "the swarm has not seen the driver yet";
     }
     if (last.contains("no container here uses a volume")) {
       return OUTDATED;
     }
-    return last.equals(ANNOUNCED) ? READY : last;
+    if (!last.equals(ANNOUNCED)) {
+      return last;
+    }
+    return hasKeeperFailed(messages) ? WITHOUT_KEEPER : READY;
+  }
+
+  private static boolean hasKeeperFailed(List<String> messages) {
+    return messages.reversed().stream()
+        .filter(message -> message.contains("the plugin trivet-keeper"))
+        .findFirst()
+        .filter(message -> message.startsWith("WARNING"))
+        .isPresent();
   }
 
   /** Waits until the driver serves on these servers, and reports where an old one still does. */
@@ -100,10 +125,7 @@ public final class Drivers {
               states.clear();
               states.putAll(states());
               return states.entrySet().stream()
-                  .filter(
-                      state ->
-                          servers.test(state.getKey())
-                              && !Set.of(READY, OUTDATED).contains(state.getValue()))
+                  .filter(state -> servers.test(state.getKey()) && !isServing(state.getValue()))
                   .map(state -> state.getKey() + ": " + state.getValue())
                   .toList();
             });
