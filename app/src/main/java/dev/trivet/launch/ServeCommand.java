@@ -56,7 +56,10 @@ import picocli.CommandLine.Spec;
       "Example: trivet serve --name local --data-dir /var/tmp/trivet"
     })
 final class ServeCommand implements Callable<Integer> {
-  private static final long STOP_MILLIS = 25_000;
+  /**
+   * Below the 30 s after which the stack file and the systemd unit kill a node. Tests change it.
+   */
+  private static final long STOP_MILLIS = Long.getLong("trivet.stop-millis", 25_000);
 
   @Option(
       names = "--name",
@@ -353,7 +356,13 @@ final class ServeCommand implements Callable<Integer> {
         Runtime.getRuntime().halt(0);
       }
     } catch (TimeoutException | ExecutionException _) {
-      // Exit anyway: all acknowledged writes are on disk.
+      LoggerFactory.getLogger(ServeCommand.class)
+          .warn(
+              getMarker("ServeCommand.stop-timed-out"),
+              "the node has not closed within {} ms, and exits now; acknowledged writes are on disk."
+                  + " It was waiting at {}",
+              STOP_MILLIS,
+              List.of(serving.getStackTrace()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

@@ -37,6 +37,30 @@ final class NodeProcessIT {
   }
 
   @Test
+  void aNodeThatRunsOutOfTimeToStopLogsWhereItWaitedAndKeepsItsData() throws Exception {
+    try (LocalCluster cluster = LocalCluster.at(folder, 1, List.of("-Dtrivet.stop-millis=0"))) {
+      NodeProcess node = cluster.nodes().getFirst();
+      cluster.start(node);
+      cluster.awaitReady(Duration.ofMinutes(1));
+      ByteString key = ByteString.copyFromUtf8("key");
+      try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
+        var _ = client.keys().put(key, key);
+      }
+
+      assertThat(node.stop()).isEqualTo(143);
+      assertThat(node.logFile())
+          .content()
+          .containsPattern("the node has not closed within 0 ms.*Main\\.main");
+
+      cluster.start(node);
+      cluster.awaitReady(Duration.ofMinutes(1));
+      try (TrivetClient client = TestClients.connect(cluster.endpoints())) {
+        assertThat(client.keys().get(key)).isPresent();
+      }
+    }
+  }
+
+  @Test
   void aNodeThatServesSaysWhereWhatItIsAndWhatToDoNext() throws Exception {
     try (LocalCluster cluster = alone()) {
       NodeProcess node = cluster.nodes().getFirst();
