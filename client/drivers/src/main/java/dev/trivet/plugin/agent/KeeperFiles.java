@@ -21,6 +21,9 @@ final class KeeperFiles {
   static final String JAVA = "/runtime/bin/java";
   static final String CLASS_PATH = "/jars/*";
 
+  /** The JDK's classes as a CDS archive, which deploy/image/assemble writes. It is optional. */
+  static final String CLASS_ARCHIVE = "/runtime/lib/keeper.jsa";
+
   /** A class from each module that the keeper uses. */
   private static final List<Class<?>> MODULES =
       List.of(Keeper.class, DescriptorSocket.class, UnixHttpClient.class);

@@ -99,7 +99,7 @@ final class KeeperPlugin {
          "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
          "network":{"type":"none"},
          "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-Xint",
-          "-XX:+UseCompactObjectHeaders","-XX:TrimNativeHeapInterval=30000",
+          "-XX:+UseCompactObjectHeaders","-XX:TrimNativeHeapInterval=30000","-XX:SharedArchiveFile=%s",
           "-Xmn1m","-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
           "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
          "mounts":[
@@ -109,6 +109,7 @@ final class KeeperPlugin {
         .formatted(
             DESCRIPTION,
             KeeperFiles.JAVA,
+            KeeperFiles.CLASS_ARCHIVE,
             KeeperFiles.CLASS_PATH,
             Keeper.class.getName(),
             DriverContainer.DRIVER,
