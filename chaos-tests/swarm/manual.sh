@@ -17,7 +17,7 @@ run_on() {
   mkdir -p "$LAB_DIR/n$server/srv/root"
   ln -sfn "$home/deploy" "$LAB_DIR/n$server/srv/root/deploy"
   # shellcheck disable=SC2016  # the lab has no registry in which to resolve an image
-  LAB_NODES=9 timeout 1500 "$here/swarm-lab" exec "$server" env -C /srv/root HOME=/srv/root XDG_CONFIG_HOME="$XDG_CONFIG_HOME" TRIVET_TIMEOUT=60 "$@" \
+  LAB_NODES=9 timeout "${script_seconds:-1500}" "$here/swarm-lab" exec "$server" env -C /srv/root HOME=/srv/root XDG_CONFIG_HOME="$XDG_CONFIG_HOME" TRIVET_TIMEOUT=60 "$@" \
     bash -eo pipefail -c 'docker() { [[ "$1 $2" != "stack deploy" ]] || set -- stack deploy --resolve-image never "${@:3}"; command docker "$@"; }
       '"$script"
 }

@@ -73,7 +73,7 @@ create_vm() {
 boot_vm() {
   in_switch qemu-system-x86_64 -nodefaults -accel tcg -cpu Westmere -smp 2 -m 2048 -display none -no-reboot \
     -daemonize -pidfile "$vm_dir/pid" -serial "file:$vm_dir/console" -device virtio-rng-pci \
-    -kernel "$vm_dir/kernel" -initrd "$vm_dir/initrd" -append 'root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off quiet' \
+    -kernel "$vm_dir/kernel" -initrd "$vm_dir/initrd" -append 'root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off init_on_alloc=0 norandmaps quiet' \
     -drive "file=$vm_dir/root.disk,format=raw,if=virtio" -drive "file=$vm_dir/data.disk,format=raw,if=virtio" \
     -nic tap,ifname=vm-br0,script=no,downscript=no,model=virtio-net-pci,mac=02:00:00:00:00:03 \
     -nic tap,ifname=vm-public,script=no,downscript=no,model=virtio-net-pci,mac=02:00:00:00:01:03
