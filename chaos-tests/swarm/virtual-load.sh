@@ -10,7 +10,7 @@ file=$1 count=0
 read -r run </proc/sys/kernel/random/uuid
 record() { echo "$run $1" | busybox dd conv=fsync status=none >>"$file" && echo "$run $1"; }
 trap 'busybox sleep 3; record stopped; exit' TERM
-while record $((count += 1)); do busybox sleep 2; done
+while record $((count += 1)); do busybox sleep 10 & wait; done
 exit 1
 END
 }
