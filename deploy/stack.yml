@@ -25,7 +25,7 @@ x-node: &node
     test: ["CMD", "/bin/busybox", "nc", "127.0.0.1", "2379"]
     interval: 15s
     # Swarm kills an unhealthy node, so these limits must hold on an overloaded server. The first success ends the start period.
-    # A new node has that success while it waits for its cluster, and then closes the port until it has started. The retries cover that gap.
+    # A new node has that success while it waits for its cluster, and then closes the port until it has started. That gap uses up retries.
     timeout: 20s
     retries: 10
     start_period: 600s
