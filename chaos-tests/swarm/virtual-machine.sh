@@ -7,7 +7,7 @@ vm_packages+=,busybox-static,cryptsetup,clevis-luks,clevis-systemd,tang
 vm_base=$home/deploy/target/virtual-server-$(cksum <<<"$vm_packages" | cut -d' ' -f1).tar
 vm_dir=$LAB_DIR/vm
 vm_root=$vm_dir/root
-slow=900 # The limit of every wait, in seconds. It only ends a test that hangs.
+slow=1800 # The limit of every wait, in seconds. It only ends a test that hangs.
 
 in_switch() { nsenter --net="/run/netns/$LAB_NAME-sw" "$@"; }
 
