@@ -6,6 +6,7 @@ import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.admin.NodeReportService;
+import dev.trivet.api.edge.LeaderWait;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.grpc.PortCredentials;
@@ -196,7 +197,13 @@ public final class Node implements AutoCloseable {
             new Scrubber(
                 localExtents, fetcher::isReconciled, InstantSource.system(), new SecureRandom()));
     LocalScrub scrub =
-        closer.add(new LocalScrub(store, extents, scrubber, folder.resolve(DataParts.SCRUB)));
+        closer.add(
+            new LocalScrub(
+                store,
+                extents,
+                scrubber,
+                folder.resolve(DataParts.SCRUB),
+                () -> new LeaderWait().read(replica::readBarrier)));
     GenerationExchange exchange =
         closer.add(new GenerationExchange(generations, channels, replica, replica::featureLevel));
     BootstrapService joinCalls =

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.Random;
 
 /** Bytes and ids for tests. */
-final class Bytes {
+public final class Bytes {
   private Bytes() {}
 
   static ExtentId id(Random random) {
@@ -30,7 +30,7 @@ final class Bytes {
   }
 
   /** A complete extent on one node, as an upload would leave it. */
-  static void store(LocalExtents local, ExtentId id, byte[] payload) {
+  public static void store(LocalExtents local, ExtentId id, byte[] payload) {
     store(local, id, payload, 1);
   }
 

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.Scrubber;
 import dev.trivet.proto.scrub.GetScrubRequest;
@@ -18,10 +19,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,11 +38,14 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
   private static final Logger LOG = LoggerFactory.getLogger(LocalScrub.class);
   private static final long DEFAULT_BYTES_PER_SECOND = 32 << 20;
   private static final long MIN_BYTES_PER_SECOND = 64 << 10;
+  private static final int BARRIER_ATTEMPTS = 10;
+  private static final Duration BARRIER_PAUSE = Duration.ofMillis(100);
 
   private final Store store;
   private final ExtentStorage extents;
   private final Scrubber scrubber;
   private final Path file;
+  private final Supplier<CompletableFuture<Long>> readBarrier;
   private final InstantSource clock = InstantSource.system();
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("scrub").daemon().factory());
@@ -46,14 +53,26 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
   private ScrubReport last;
   private @Nullable ScrubPass running;
 
+  /** For a store that is always up to date. */
+  public LocalScrub(Store store, ExtentStorage extents, Scrubber scrubber, Path file) {
+    this(store, extents, scrubber, file, () -> CompletableFuture.completedFuture(0L));
+  }
+
   /**
    * @param file holds the last report
+   * @param readBarrier completes when the store has every write that was acknowledged before
    */
-  public LocalScrub(Store store, ExtentStorage extents, Scrubber scrubber, Path file) {
+  public LocalScrub(
+      Store store,
+      ExtentStorage extents,
+      Scrubber scrubber,
+      Path file,
+      Supplier<CompletableFuture<Long>> readBarrier) {
     this.store = store;
     this.extents = extents;
     this.scrubber = scrubber;
     this.file = file;
+    this.readBarrier = readBarrier;
     this.last = load(file);
   }
 
@@ -107,7 +126,13 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
     save(failed(pass.report(), "the node stopped"));
     ScrubReport result;
     try {
+      boolean isUpToDate = catchUp();
+      // The findings are useful even without a quorum, but they must not count as complete.
       pass.run();
+      if (!isUpToDate) {
+        throw ErrorCode.UNREACHABLE.exception(
+            "it could not catch up with a leader, so recent writes may be unchecked");
+      }
       result =
           pass.report().toBuilder()
               .setState(ScrubReport.State.FINISHED)
@@ -134,6 +159,19 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
       last = result;
       running = null;
     }
+  }
+
+  /** Waits for the acknowledged writes, whose extents a lagging follower would otherwise skip. */
+  private boolean catchUp() throws InterruptedException {
+    for (int attempt = 0; attempt < BARRIER_ATTEMPTS; attempt++) {
+      try {
+        Calls.awaitBarrier(readBarrier.get());
+        return true;
+      } catch (TrivetException _) {
+        Thread.sleep(BARRIER_PAUSE);
+      }
+    }
+    return false;
   }
 
   private static ScrubReport failed(ScrubReport report, String reason) {

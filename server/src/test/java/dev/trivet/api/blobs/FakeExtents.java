@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Extents without bytes: uploads keep nothing, and what is held reads as zeros, while all else is
  * swept already.
  */
-final class FakeExtents implements ExtentStorage {
+public final class FakeExtents implements ExtentStorage {
   final List<ExtentId> discarded = new CopyOnWriteArrayList<>();
   private final long beganMillis;
   private final Set<ExtentId> held = ConcurrentHashMap.newKeySet();
@@ -26,7 +26,7 @@ final class FakeExtents implements ExtentStorage {
   /**
    * @param beganMillis when every upload began, by the log's time
    */
-  FakeExtents(long beganMillis) {
+  public FakeExtents(long beganMillis) {
     this.beganMillis = beganMillis;
   }
 

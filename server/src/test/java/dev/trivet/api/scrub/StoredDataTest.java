@@ -329,7 +329,7 @@ final class StoredDataTest {
     return name;
   }
 
-  private static Content.Builder content(ExtentId id) {
+  static Content.Builder content(ExtentId id) {
     Extent.Builder extent = Extent.newBuilder().setId(id.toByteString()).setSizeBytes(100_000);
     return Content.newBuilder()
         .setMd5(id.toByteString())
