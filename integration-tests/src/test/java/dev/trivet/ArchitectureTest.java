@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.trivet.upgrade.PublicTypes;
 import java.util.Map;
 import java.util.Set;
 import org.slf4j.Marker;
@@ -91,11 +92,13 @@ final class ArchitectureTest {
                               .isEquivalentTo(Marker.class)))
           .because("scripts depend on event ids, which must survive a change of class or wording");
 
+  /** Released types do not count, because they cannot move. */
   @ArchTest
   static void packagesStaySmall(JavaClasses classes) {
     Map<String, Long> sizes =
         classes.stream()
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+            .filter(type -> !PublicTypes.isReleased(type.getName()))
             .collect(groupingBy(JavaClass::getPackageName, counting()));
 
     assertThat(sizes.entrySet())

@@ -12,12 +12,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Which public types programs may depend on. */
-final class PublicTypes {
+public final class PublicTypes {
   static final Set<String> RELEASED =
       Sets.union(listed("types-released.txt"), listed("types-released-server.txt"));
   static final Set<String> API = listed("types-api.txt");
 
   private PublicTypes() {}
+
+  /** Whether a release has this public type, which therefore cannot leave its package. */
+  public static boolean isReleased(String name) {
+    return RELEASED.contains(name);
+  }
 
   /** Those that 0.3.0 had below {@code internal} were promised before this rule existed. */
   static boolean mayChange(String name) {

@@ -7,11 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a type that is public only for Trivet's other packages. It and its nested types may change
- * in any release. Prefer a package named {@code internal}, unless the type needs package-private
- * members of its neighbors, or moving it would create a cycle.
+ * Marks a type or member that is public only for Trivet's other packages. It may change or
+ * disappear in any release. On a type, it also covers the type's members and nested types.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.TYPE)
+@Target({ElementType.TYPE, ElementType.METHOD, ElementType.CONSTRUCTOR, ElementType.FIELD})
 public @interface Internal {}

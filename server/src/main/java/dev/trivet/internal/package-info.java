@@ -1,8 +1,0 @@
-/**
- * Helpers for all layers of the server, and the annotation for types that are public without being
- * API.
- */
-@NullMarked
-package dev.trivet.internal;
-
-import org.jspecify.annotations.NullMarked;
