@@ -46,8 +46,11 @@ public final class FeatureLevel {
   /** Background work that follows changes, and the other commands and fields of version 0.4. */
   public static final int LARGE_DATA = 7;
 
+  /** The commands, fields and rules of version 0.5. */
+  public static final int VERSION_0_5 = 8;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = LARGE_DATA;
+  public static final int HIGHEST = VERSION_0_5;
 
   private FeatureLevel() {}
 
