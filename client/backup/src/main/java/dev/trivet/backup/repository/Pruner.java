@@ -2,16 +2,11 @@ package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.internal.DiskMap;
-import dev.trivet.proto.backup.BackupListing;
-import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +34,8 @@ public final class Pruner {
   }
 
   /**
-   * Waits for running backups, then prunes.
+   * Waits for running backups, then prunes. The report names the remaining backups that are damaged
+   * or incomplete, and those that stay because of them.
    *
    * @param unwanted backups to remove whatever the retention says; they may be damaged
    * @throws dev.trivet.errors.TrivetException REPOSITORY_DAMAGED, before anything is removed, if it
@@ -62,17 +58,13 @@ public final class Pruner {
   /** Changes nothing without a lock. */
   private PruneReport run(
       Retention retention, Set<String> unwanted, @Nullable RepositoryLock lock) {
-    BackupListing listing = repository.backups();
-    PruneReport.Builder report = select(listing, retention, unwanted);
-    Set<String> kept = Set.copyOf(report.getKeptIdsList());
+    KeptBackups kept = new KeptBackups(repository, unwanted);
     try (DiskMap unused = new DiskMap();
         Catalog catalog = Catalog.load(repository, file -> addIfLeftover(file, unused));
         UsedContent used = new UsedContent(repository, catalog);
         PackPruner packs = new PackPruner(repository, catalog.packs(), used)) {
       storage.list(Repository.BACKUPS, file -> addIfLeftover(file, unused));
-      listing.getBackupsList().stream()
-          .filter(backup -> kept.contains(backup.getId()))
-          .forEach(backup -> addFiles(backup, used));
+      PruneReport.Builder report = kept.select(retention, used);
       catalog.forEachUnpacked(
           (name, copy) -> {
             if (!used.contains(name, copy)) {
@@ -126,45 +118,5 @@ public final class Pruner {
           storage.delete(file.key().toStringUtf8());
           repository.progress().advance(DiskMap.number(file.value()));
         });
-  }
-
-  private PruneReport.Builder select(
-      BackupListing listing, Retention retention, Set<String> unwanted) {
-    Set<String> all = new TreeSet<>(listing.getDamagedIdsList());
-    listing.getBackupsList().forEach(backup -> all.add(backup.getId()));
-    for (String id : unwanted) {
-      if (!all.contains(id)) {
-        throw repository.notFound(id);
-      }
-    }
-    for (String id : listing.getDamagedIdsList()) {
-      if (!unwanted.contains(id)) {
-        throw unreadable(id, "its summary is damaged");
-      }
-    }
-    List<BackupSummary> candidates =
-        listing.getBackupsList().stream()
-            .filter(backup -> !unwanted.contains(backup.getId()))
-            .toList();
-    Set<String> kept = retention.select(candidates);
-    return PruneReport.newBuilder()
-        .addAllKeptIds(all.stream().filter(kept::contains).toList())
-        .addAllRemovedIds(all.stream().filter(id -> !kept.contains(id)).toList());
-  }
-
-  private static void addFiles(BackupSummary backup, UsedContent used) {
-    try {
-      used.add(backup);
-    } catch (TrivetException e) {
-      throw e.code() == ErrorCode.REPOSITORY_DAMAGED
-          ? unreadable(backup.getId(), e.getMessage())
-          : e;
-    }
-  }
-
-  private static TrivetException unreadable(String id, @Nullable String reason) {
-    return ErrorCode.REPOSITORY_DAMAGED.exception(
-        "nothing was pruned, because backup %s cannot be read (%s); 'trivet backup prune %s' removes it"
-            .formatted(id, reason, id));
   }
 }

@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Repository {
   static final String BACKUPS = "backups";
+  static final Comparator<BackupSummary> OLDEST_FIRST =
+      Comparator.comparingLong(BackupSummary::getTakenMillis).thenComparing(BackupSummary::getId);
 
   private static final String CONFIG = "config";
   private static final String ID = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
@@ -63,7 +65,8 @@ public final class Repository {
   private volatile byte format;
 
   /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
-  @GuardedBy("this") private @Nullable Catalog lastCatalog;
+  @GuardedBy("this")
+  private @Nullable Catalog lastCatalog;
 
   private Repository(Storage storage, Envelope envelope, Options options, byte format) {
     this.format = format;
@@ -223,10 +226,8 @@ public final class Repository {
             }
           }
         });
-    Comparator<BackupSummary> order =
-        Comparator.comparingLong(BackupSummary::getTakenMillis).thenComparing(BackupSummary::getId);
     return BackupListing.newBuilder()
-        .addAllBackups(intact.stream().sorted(order).toList())
+        .addAllBackups(intact.stream().sorted(OLDEST_FIRST).toList())
         .addAllDamagedIds(damaged)
         .build();
   }

@@ -7,17 +7,19 @@ import java.time.OffsetDateTime;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Which backups a prune keeps: the last few, and the newest one of each of the last hours, days,
  * weeks and months (UTC) that have any. The rules apply to each cluster's backups separately, so a
- * new, empty cluster cannot push out the backups of the one that it replaces. They also apply to
- * the complete backups alone, so an incomplete backup never pushes out a complete one.
+ * new, empty cluster cannot push out the backups of the one that it replaces. A damaged or
+ * incomplete backup never pushes out one that may have what it lacks.
  */
 public record Retention(int last, int hourly, int daily, int weekly, int monthly) {
   public static final Retention ALL = new Retention(0, 0, 0, 0, 0);
@@ -28,14 +30,21 @@ public record Retention(int last, int hourly, int daily, int weekly, int monthly
   }
 
   /**
-   * The ids to keep.
+   * The ids to keep. The rules apply to the backups without a flaw, and again to those together
+   * with each group.
    *
-   * @param backups oldest first
+   * @param flawed groups of those backups that lack the same data
    */
-  Set<String> select(List<BackupSummary> backups) {
+  Set<String> select(List<BackupSummary> backups, Collection<List<BackupSummary>> flawed) {
+    Set<BackupSummary> sound = new HashSet<>(backups);
+    flawed.forEach(group -> group.forEach(sound::remove));
     Set<String> kept = new HashSet<>();
-    keep(backups, kept);
-    keep(backups.stream().filter(backup -> backup.getLostExtents() == 0).toList(), kept);
+    keep(sound.stream().sorted(Repository.OLDEST_FIRST).toList(), kept);
+    for (List<BackupSummary> group : flawed) {
+      keep(
+          Stream.concat(sound.stream(), group.stream()).sorted(Repository.OLDEST_FIRST).toList(),
+          kept);
+    }
     return kept;
   }
 

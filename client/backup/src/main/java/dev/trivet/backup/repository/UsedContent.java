@@ -17,6 +17,11 @@ final class UsedContent implements AutoCloseable {
   private final DiskMap used = new DiskMap();
 
   private final DiskMap visitedParts = new DiskMap();
+  private final DiskMap damagedParts = new DiskMap();
+
+  /** The keys of content whose copies were all read, and are all damaged. */
+  private final DiskMap unreadable = new DiskMap();
+
   private volatile boolean isAnyMissing;
 
   UsedContent(Repository repository, Catalog catalog) {
@@ -25,24 +30,42 @@ final class UsedContent implements AutoCloseable {
     this.reader = new CatalogReader(repository, catalog);
   }
 
-  /** Throws REPOSITORY_DAMAGED if any part of the backup's index cannot be read. */
-  void add(BackupSummary backup) {
+  /**
+   * Adds a backup's files, and returns whether none of them is known to be missing or damaged.
+   * Throws REPOSITORY_DAMAGED if any part of the backup's index cannot be read.
+   */
+  boolean add(BackupSummary backup) {
     var _ = used.add(StoredFile.keyOf(StoredFile.of(backup.getIndex()).name()));
+    boolean isIntact = true;
     for (SavedSection section : repository.openIndex(backup).sections()) {
-      section.inlineParts().forEach(this::addPart);
+      for (SectionIndex part : section.inlineParts()) {
+        isIntact &= addPart(part);
+      }
       Workers.forEach(
           section.header().getPartsList(),
           part -> {
             if (visitedParts.add(part.getHash())) {
               addFile(StoredFile.of(part));
-              addPart(SavedSection.parsePart(reader.read(part)));
+              if (!addPart(SavedSection.parsePart(reader.read(part)))) {
+                var _ = damagedParts.add(part.getHash());
+              }
             }
           });
+      isIntact &=
+          section.header().getPartsList().stream()
+              .noneMatch(part -> damagedParts.contains(part.getHash()));
     }
+    return isIntact;
   }
 
-  private void addPart(SectionIndex part) {
-    StoredFile.eachOf(part).forEach(this::addFile);
+  /** Returns whether all files of the part are usable, as far as that is known. */
+  private boolean addPart(SectionIndex part) {
+    boolean isIntact = true;
+    for (StoredFile file : StoredFile.eachOf(part)) {
+      addFile(file);
+      isIntact &= catalog.has(file) && !unreadable.contains(StoredFile.keyOf(file.name()));
+    }
+    return isIntact;
   }
 
   /** A duplicate is given up only for a copy that has just been read. */
@@ -58,7 +81,7 @@ final class UsedContent implements AutoCloseable {
       copies.stream()
           .filter(copy -> reader.isIntact(file, copy))
           .findFirst()
-          .ifPresent(copy -> used.put(key, copy.toBytes()));
+          .ifPresentOrElse(copy -> used.put(key, copy.toBytes()), () -> unreadable.add(key));
     }
   }
 
@@ -80,7 +103,6 @@ final class UsedContent implements AutoCloseable {
 
   @Override
   public void close() {
-    used.close();
-    visitedParts.close();
+    List.of(used, visitedParts, damagedParts, unreadable).forEach(DiskMap::close);
   }
 }

@@ -264,6 +264,51 @@ final class RepositoryTest {
     assertThat(intact(repository)).containsExactly(first);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4})
+  void noRuleRemovesABackupInFavorOfDamagedOnes(int rule) {
+    int[] counts = new int[5];
+    counts[rule] = 1;
+    Retention retention = new Retention(counts[0], counts[1], counts[2], counts[3], counts[4]);
+    Repository repository = repository(storage());
+    String replaced = backUp(repository, 1, 1);
+    String intact = backUp(repository, 2, 2);
+    String lacking = backUp(repository, 3, 2, 3);
+    String truncated = backUp(repository, 4, 2, 4);
+    storage().delete(pieceName(3));
+    storage().put(pieceName(4), new byte[5]);
+
+    PruneReport preview = new Pruner(repository).preview(retention, Set.of());
+    PruneReport report = new Pruner(repository).prune(retention, Set.of());
+
+    assertThat(report).isEqualTo(preview);
+    assertThat(report.getRemovedIdsList()).containsExactly(replaced);
+    assertThat(report.getDamagedIdsList()).containsExactly(lacking, truncated);
+    assertThat(report.getSparedIdsList()).containsExactly(intact, lacking);
+    assertThat(intact(repository)).containsExactly(intact);
+
+    String later = backUp(repository, 5, 5);
+    report = new Pruner(repository).prune(retention, Set.of());
+
+    assertThat(report.getKeptIdsList()).containsExactly(later);
+    assertThat(report.getDamagedIdsList()).isEmpty();
+  }
+
+  @Test
+  void anIncompleteBackupReplacesOnlyOneThatLacksTheSameData() {
+    Repository repository = repository(storage());
+    String complete = backUp(repository, 1, 1);
+    String lacksLess = backUpWithout(repository, 2, "blob b/x");
+    String lacksTheSame = backUpWithout(repository, 3, "blob b/x", "blob b/y");
+    String newest = backUpWithout(repository, 4, "blob b/x", "blob b/y");
+
+    PruneReport report = new Pruner(repository).prune(LAST_ONE, Set.of());
+
+    assertThat(report.getRemovedIdsList()).containsExactly(lacksTheSame);
+    assertThat(report.getIncompleteIdsList()).containsExactly(lacksLess, newest);
+    assertThat(report.getSparedIdsList()).containsExactly(complete, lacksLess);
+  }
+
   @Test
   void retentionKeepsTheNewestOfEachPeriodForEachCluster() {
     List<BackupSummary> backups = new ArrayList<>();
@@ -288,14 +333,14 @@ final class RepositoryTest {
               .build());
     }
 
-    assertThat(LAST_ONE.select(backups)).containsOnly("03-09T00:00", "03-03T09:00");
-    assertThat(new Retention(0, 2, 0, 0, 0).select(backups))
+    assertThat(LAST_ONE.select(backups, List.of())).containsOnly("03-09T00:00", "03-03T09:00");
+    assertThat(new Retention(0, 2, 0, 0, 0).select(backups, List.of()))
         .containsOnly("03-09T00:00", "03-03T09:00", "03-03T08:30");
-    assertThat(new Retention(0, 0, 2, 0, 0).select(backups))
+    assertThat(new Retention(0, 0, 2, 0, 0).select(backups, List.of()))
         .containsOnly("03-09T00:00", "03-03T09:00", "03-02T01:00");
-    assertThat(new Retention(0, 0, 0, 2, 3).select(backups))
+    assertThat(new Retention(0, 0, 0, 2, 3).select(backups, List.of()))
         .containsOnly("03-09T00:00", "03-03T09:00", "03-01T23:00", "02-27T10:00", "01-31T10:00");
-    assertThat(Retention.ALL.select(backups)).hasSameSizeAs(backups);
+    assertThat(Retention.ALL.select(backups, List.of())).hasSameSizeAs(backups);
   }
 
   @Test
@@ -310,8 +355,9 @@ final class RepositoryTest {
               .build());
     }
 
-    assertThat(LAST_ONE.select(backups)).containsOnly("day 6", "day 3");
-    assertThat(new Retention(0, 0, 2, 0, 0).select(backups))
+    assertThat(LAST_ONE.select(backups, List.of(backups.subList(3, 6))))
+        .containsOnly("day 6", "day 3");
+    assertThat(new Retention(0, 0, 2, 0, 0).select(backups, List.of(backups.subList(3, 6))))
         .containsOnly("day 6", "day 5", "day 3", "day 2");
   }
 
@@ -345,6 +391,26 @@ final class RepositoryTest {
       repository.commit(backup, lock);
       return backup.getId();
     }
+  }
+
+  private static String backUpWithout(Repository repository, int second, String... lost) {
+    SectionIndex.Builder section = SectionIndex.newBuilder().addAllLostNames(List.of(lost));
+    byte[] index = BackupIndex.newBuilder().addSections(section).build().toByteArray();
+    try (RepositoryLock lock = repository.lockShared()) {
+      var _ = repository.write(StoredFile.of(repository.describe(index)), index);
+      BackupSummary backup =
+          writeFiles(repository, second).toBuilder()
+              .setIndex(repository.describe(index))
+              .setLostExtents(1)
+              .setLostTotal(lost.length)
+              .build();
+      repository.commit(backup, lock);
+      return backup.getId();
+    }
+  }
+
+  private static String pieceName(int extent) {
+    return StoredFile.pieceName(ByteString.fromHex("%032x".formatted(extent)), 0);
   }
 
   private static BackupSummary writeFiles(Repository repository, int second, int... extents) {

@@ -79,15 +79,17 @@ final class BackupCreateCommand implements Callable<Integer> {
             "--verify-every needs --every; 'trivet backup verify' checks once");
       }
       BackupSummary backup;
+      PruneReport pruned;
       try (Storage storage = storage()) {
         backup = backUp(storage);
-        prune(storage, retention);
+        pruned = prune(storage, retention);
       }
       if (backup.getLostExtents() > 0) {
         throw new CommandFailure(
             ErrorCode.DATA_LOST.exception(LostData.describe(backup) + "; all else is saved"),
             "restore what is lost from an earlier backup, or delete it; then back up again");
       }
+      PruneFindings.requireNone(pruned, retention);
       return 0;
     }
     BackupSchedule schedule =
@@ -111,7 +113,7 @@ final class BackupCreateCommand implements Callable<Integer> {
         if (checks.hasFailedVerification()) {
           output.hint("no backup is pruned until a verification passes");
         } else {
-          prune(storage, retention);
+          reportDamage(prune(storage, retention), storage, checks);
         }
         pause = interval.minusNanos(System.nanoTime() - began);
       } catch (TrivetException e) {
@@ -150,16 +152,25 @@ final class BackupCreateCommand implements Callable<Integer> {
     return backup;
   }
 
-  private void prune(Storage storage, Retention retention) {
+  /** A service has no exit code, so the cluster's verdict shows the damage. */
+  private static void reportDamage(PruneReport pruned, Storage storage, ScheduledChecks checks) {
+    if (pruned.getDamagedIdsCount() > 0) {
+      checks.record(storage, "backup " + pruned.getDamagedIds(0) + " is damaged");
+    }
+  }
+
+  private PruneReport prune(Storage storage, Retention retention) {
+    PruneReport pruned = PruneReport.getDefaultInstance();
     if (!retention.keepsAll()) {
-      PruneReport pruned;
       try (TerminalProgress progress = new TerminalProgress(output)) {
         Repository repository = Repository.open(storage, repo.options(progress));
         pruned = new Pruner(repository).prune(retention, Set.of());
         BackupCommand.reportPruned(pruned, repository, connection);
       }
       output.hint(BackupCommand.describe(pruned, false));
+      PruneFindings.print(pruned, output);
     }
+    return pruned;
   }
 
   private static String describe(BackupSummary backup, Storage storage) {

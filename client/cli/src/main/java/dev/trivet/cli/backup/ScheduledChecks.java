@@ -69,6 +69,11 @@ final class ScheduledChecks {
     }
     output.hint(
         error.isEmpty() ? "verified: all backups are intact" : "verification FAILED: " + error);
+    record(storage, error);
+  }
+
+  /** Records the result of a check of the repository; the error is empty if it passed. */
+  void record(Storage storage, String error) {
     try (TrivetClient client = connection.connect()) {
       new ScheduleReport(client).verified(storage, error);
     }
