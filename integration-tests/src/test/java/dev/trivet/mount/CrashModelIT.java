@@ -15,6 +15,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.testing.Seeds;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -60,10 +61,10 @@ final class CrashModelIT {
 
   @Test
   void aCrashLeavesAPrefixThatIncludesEachFsync() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       run(seed, () -> request -> request);
     }
-    assertThat(node.cleanerCommands()).isGreaterThan(PROGRAMS);
+    assertThat(node.cleanerCommands()).isGreaterThan(Seeds.take(PROGRAMS).size());
   }
 
   @Test

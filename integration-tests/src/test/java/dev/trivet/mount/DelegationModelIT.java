@@ -2,10 +2,11 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.testing.Seeds;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +25,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class DelegationModelIT {
   private static final int STEPS = 200;
   private static final int MAX_ATTEMPTS = 20;
+
+  /** One of so many consecutive seeds delays the change feed. Each run has at least that many. */
+  private static final int LATE_FEED_EVERY = 6;
 
   private static InProcessNode node;
 
@@ -46,10 +50,8 @@ final class DelegationModelIT {
     node.close();
   }
 
-  static LongStream seeds() {
-    Long only = Long.getLong("trivet.seed");
-    int programs = Math.max(1, Integer.getInteger("trivet.programs", 0) / 250);
-    return only == null ? LongStream.rangeClosed(1, programs) : LongStream.of(only);
+  static List<Long> seeds() {
+    return Seeds.take(Math.max(LATE_FEED_EVERY, Integer.getInteger("trivet.programs", 0) / 250));
   }
 
   @ParameterizedTest
@@ -58,7 +60,7 @@ final class DelegationModelIT {
     withTwoMounts(
         seed,
         mounts -> {
-          mounts.delaysAllChanges = seed % 6 == 0;
+          mounts.delaysAllChanges = seed % LATE_FEED_EVERY == 0;
           DelegationProgram program = new DelegationProgram(seed, mounts);
           for (int step = 0; step < STEPS; step++) {
             program.step();

@@ -7,6 +7,7 @@ import dev.trivet.chaos.ChaosMain;
 import dev.trivet.chaos.environment.Programs;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** About a minute of the stress workloads of {@code trivet chaos}. */
-@Tag("long")
+@Tag("system")
 @Tag("exclusive")
 final class MountStressIT {
   @ParameterizedTest
@@ -32,7 +33,8 @@ final class MountStressIT {
     List<String> command =
         new ArrayList<>(
             LocalCluster.java(List.of("-Dtrivet.cache=" + System.getProperty("trivet.cache", ""))));
-    command.addAll(List.of(ChaosMain.class.getName(), "--environment=loopback", "--seed=1"));
+    command.addAll(
+        List.of(ChaosMain.class.getName(), "--environment=loopback", "--seed=" + Seeds.first()));
     command.addAll(List.of("--workloads=" + workloads, "--faults=pause-all,pause-leader"));
     command.addAll(List.of("--seconds=30", "--work-dir=" + directory.resolve("run")));
     Path output = directory.resolve("output");

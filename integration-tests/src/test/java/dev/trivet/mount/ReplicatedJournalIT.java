@@ -23,6 +23,7 @@ import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalOperations;
+import dev.trivet.testing.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -115,7 +116,7 @@ final class ReplicatedJournalIT {
   @Test
   void randomProgramsSurviveReplaysUnderTheMountAndACrash() {
     int replays = 0;
-    for (int seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       try {
         replays += runProgram("program-" + seed, new Random(new SplittableRandom(seed).nextLong()));
       } catch (AssertionError | RuntimeException e) {

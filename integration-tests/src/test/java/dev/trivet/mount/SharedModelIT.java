@@ -18,6 +18,7 @@ import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.VolumeChange;
+import dev.trivet.testing.Seeds;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -29,7 +30,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -65,8 +65,8 @@ final class SharedModelIT {
   void threeMountsAgreeWithTheModelThroughKillsPausesAndPartitions() throws Exception {
     try (ExecutorService pool = Executors.newFixedThreadPool(AT_ONCE)) {
       List<CompletableFuture<Void>> runs =
-          LongStream.rangeClosed(1, PROGRAMS)
-              .mapToObj(seed -> CompletableFuture.runAsync(() -> run(seed, each -> each), pool))
+          Seeds.take(PROGRAMS).stream()
+              .map(seed -> CompletableFuture.runAsync(() -> run(seed, each -> each), pool))
               .toList();
       runs.forEach(CompletableFuture::join);
     }
@@ -75,7 +75,7 @@ final class SharedModelIT {
 
   @Test
   void aPausedMountLosesItsSessionOnlyAfterItsLeaseAndToACompetitor() throws IOException {
-    for (long seed = 1; seed <= PROGRAMS / AT_ONCE; seed++) {
+    for (long seed : Seeds.take(PROGRAMS / AT_ONCE)) {
       runPauses(seed, each -> each, STEPS / 15, List.of(Pause.values()));
     }
   }

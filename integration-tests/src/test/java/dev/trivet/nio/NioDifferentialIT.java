@@ -3,6 +3,7 @@ package dev.trivet.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.proto.log.Sharing;
+import dev.trivet.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -32,7 +33,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class NioDifferentialIT {
   private static final int PROGRAMS = Math.max(10, Integer.getInteger("trivet.programs", 100) / 20);
-  private static final long FIRST_SEED = Long.getLong("trivet.seed", 1);
   private static final int STEPS = 300;
 
   @TempDir static Path directory;
@@ -76,7 +76,7 @@ final class NioDifferentialIT {
     Set<String> all = new TreeSet<>();
     Set<String> succeeded = new TreeSet<>();
     List<String> differences = new ArrayList<>();
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + programs; seed++) {
+    for (long seed : Seeds.takeWithFixed(programs)) {
       String name = "seed-" + seed;
       try (FileProgram theirs = new FileProgram(seed, Files.createDirectory(local.resolve(name)));
           FileProgram ours = new FileProgram(seed, Files.createDirectory(files.getPath(name)))) {
@@ -103,7 +103,7 @@ final class NioDifferentialIT {
 
   @Test
   void pathsAndGlobsHaveTheSyntaxOfLinux() throws IOException {
-    Random random = new Random(FIRST_SEED);
+    Random random = new Random(Seeds.first());
     List<String> parts = List.of("/", "/", "a", "b", ".", "..", "a/", "../");
     List<String> globParts =
         List.of(

@@ -2,6 +2,7 @@ package dev.trivet.testing;
 
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The seeds of randomized tests. The launcher derives {@code trivet.first-seed} from the commit, so
@@ -20,8 +21,17 @@ public final class Seeds {
     return LongStream.range(first(), first() + (isReplay() ? 1 : count)).boxed().toList();
   }
 
-  /** Whether one program is repeated, so that checks of what many programs cover do not apply. */
-  public static boolean isReplay() {
+  /**
+   * Half as many new seeds, followed by the seeds 1 to {@code count}. This is for a test that also
+   * checks which situations its programs have reached, because new seeds could miss a rare one.
+   */
+  public static List<Long> takeWithFixed(int count) {
+    return Stream.concat(take(count / 2).stream(), LongStream.rangeClosed(1, count).boxed())
+        .distinct()
+        .toList();
+  }
+
+  private static boolean isReplay() {
     return System.getProperty("trivet.seed") != null;
   }
 }

@@ -18,6 +18,7 @@ import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
 import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -71,7 +72,7 @@ final class CleanerModelTest {
   }
 
   private static void runAll(BiFunction<TestVolume, MoveSlices, MoveSlices> bug) {
-    for (int seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       try {
         new Program(seed, bug).run();
       } catch (AssertionError | RuntimeException e) {

@@ -17,6 +17,7 @@ import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.Test;
  * below feature level 7, so that the backfill meets all of this too.
  */
 final class PackModelTest {
-  private static final int FIRST_SEED = Integer.getInteger("trivet.seed", 1);
   private static final int PROGRAMS =
       Math.max(10, Integer.getInteger("trivet.programs", 10_000) / 50);
   private static final int STEPS = 400;
@@ -38,7 +38,7 @@ final class PackModelTest {
   @Test
   void packingChangesNoObjectAndLeavesNothingBehind() {
     Set<String> situations = new TreeSet<>();
-    for (int seed = FIRST_SEED; seed < FIRST_SEED + PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       try {
         new Program(seed, situations).run();
       } catch (AssertionError | RuntimeException e) {

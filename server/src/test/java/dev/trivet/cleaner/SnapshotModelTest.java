@@ -35,6 +35,7 @@ import dev.trivet.state.volumes.layers.SnapshotSpace.Sizes;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -56,7 +57,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("system")
 final class SnapshotModelTest {
-  private static final int FIRST_SEED = Integer.getInteger("trivet.seed", 1);
   private static final int PROGRAMS =
       Math.max(20, Integer.getInteger("trivet.programs", 10_000) / 25);
   private static final int STEPS = 500;
@@ -66,7 +66,7 @@ final class SnapshotModelTest {
   @Test
   void everySnapshotReadsAsItWasAndDeletingAllLeavesNothing() {
     Set<String> situations = new TreeSet<>();
-    for (int seed = FIRST_SEED; seed < FIRST_SEED + PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       try {
         new Program(seed, situations).run();
       } catch (AssertionError | RuntimeException e) {

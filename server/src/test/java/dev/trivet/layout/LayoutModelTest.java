@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.layout.ModelCluster.Bug;
+import dev.trivet.testing.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,14 +18,12 @@ final class LayoutModelTest {
 
   @Test
   void everyExtentIsAlwaysOnTwoDisksAndAtRestOnExactlyItsHolders() {
-    Long only = Long.getLong("trivet.seed");
-    LongStream seeds = only == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(only);
-
-    seeds.forEach(
-        seed ->
-            assertThatCode(new ModelCluster(seed, Bug.NONE)::run)
-                .as("seed %d", seed)
-                .doesNotThrowAnyException());
+    Seeds.take(SEEDS)
+        .forEach(
+            seed ->
+                assertThatCode(new ModelCluster(seed, Bug.NONE)::run)
+                    .as("seed %d", seed)
+                    .doesNotThrowAnyException());
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package dev.trivet.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.testing.Seeds;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * <p>System properties: {@code simulation.first} and {@code simulation.count} choose the seeds.
  */
 final class SimulationTest {
-  private static final long FIRST = Long.getLong("simulation.first", 1);
+  private static final long FIRST = Long.getLong("simulation.first", Seeds.first());
   private static final long COUNT = Long.getLong("simulation.count", 10_000);
   private static final int MAX_FAILURES = 3;
 

@@ -25,6 +25,7 @@ import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,7 @@ final class AuthModelTest {
   void aCommandIsRefusedAsTheModelSaysOrDoesWhatItDoesWithoutUsersWhateverTheEntriesAndRestarts() {
     try (ReusedStore guarded = new ReusedStore(folder.resolve("guarded"));
         ReusedStore other = new ReusedStore(folder.resolve("other"))) {
-      for (long seed = 1; seed <= PROGRAMS; seed++) {
+      for (long seed : Seeds.take(PROGRAMS)) {
         Random random = new Random(seed);
         Program program = runAndCompare(new Trio(guarded, other, new AuthModel()), seed, random);
         program.assertSameState(guarded, other, seed, random);

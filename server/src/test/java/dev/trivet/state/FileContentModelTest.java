@@ -41,6 +41,7 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,7 +90,7 @@ final class FileContentModelTest {
   @Test
   void randomProgramsMatchTheModelAndLeaveNothingBehind() {
     Set<String> errors = new TreeSet<>();
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       long quota = seed % 2 == 0 ? 2_000 : 1 << 20;
       FileContentModel model = new FileContentModel(quota);
       Random random = new Random(seed);

@@ -14,6 +14,7 @@ import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.StoreOptions;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,9 @@ final class KeyModelTest {
   private void run(int lane, int lanes) {
     try (ReusedStore one = new ReusedStore(folder.resolve("one" + lane));
         ReusedStore other = new ReusedStore(folder.resolve("other" + lane), SMALL)) {
-      for (long seed = 1L + lane; seed <= PROGRAMS; seed += lanes) {
+      List<Long> seeds = Seeds.take(PROGRAMS);
+      for (int index = lane; index < seeds.size(); index += lanes) {
+        long seed = seeds.get(index);
         Random random = new Random(seed);
         Program program = new Run(one, seed, random).run();
         program.assertSameState(one, other, seed, random);

@@ -17,6 +17,7 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ final class ObjectModelTest {
 
   @Test
   void everyProgramLeavesWhatTheModelSays() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       runAndCompare(seed);
     }
   }

@@ -14,6 +14,7 @@ import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,7 +36,7 @@ final class RequestModelTest {
 
   @Test
   void whateverTheRepetitionsARequestIsAppliedOnceAndAlwaysAnsweredAlike() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       runAndCompare(seed);
     }
   }

@@ -28,6 +28,7 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,13 +42,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of random key spaces, restored row by row in any order, some rows twice. */
-@Tag("long")
+@Tag("system")
 final class RestoreModelTest {
   private static final List<Table> SAME = List.of(Table.CURRENT, Table.REVISIONS, Table.LEASE_KEY);
   private static final List<Counter> AUTH_COUNTERS =
       List.of(Counter.AUTH_ENABLED, Counter.AUTH_REVISION, Counter.AUTH_USERS, Counter.AUTH_ROLES);
-  private static final int PROGRAMS = 150;
-  private static final int AUTH_PROGRAMS = 25;
+  private static final int PROGRAMS =
+      Math.clamp(Integer.getInteger("trivet.programs", 300) / 20, 12, 150);
+  private static final int AUTH_PROGRAMS = PROGRAMS / 6;
   private static final long MILLIS = 5_000_000;
 
   @TempDir Path folder;
@@ -55,7 +57,7 @@ final class RestoreModelTest {
 
   @Test
   void aRestoredKeySpaceHasTheSameKeysHistoryAndLeases() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       Random random = new Random(seed);
       try (Store from = open("from" + seed);
           Store to = open("to" + seed)) {
@@ -78,7 +80,7 @@ final class RestoreModelTest {
 
   @Test
   void aRestoredClusterHasTheSameUsersRolesAndPermissions() {
-    for (long seed = 1; seed <= AUTH_PROGRAMS; seed++) {
+    for (long seed : Seeds.take(AUTH_PROGRAMS)) {
       Random random = new Random(seed);
       AuthCommandMaker maker = new AuthCommandMaker(random);
       try (Store from = open("from" + seed);

@@ -43,6 +43,7 @@ import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.internal.index.IndexAudit;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,7 +80,7 @@ final class VersionModelTest {
   @Test
   void everyProgramMatchesTheModelAndLeavesNothingBehind() {
     Set<String> errors = new HashSet<>();
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.takeWithFixed(PROGRAMS)) {
       try (ObjectMachine machine = new ObjectMachine(directory.resolve("p" + seed))) {
         new Run(machine, seed, errors).run();
       }

@@ -26,6 +26,7 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import dev.trivet.store.Table;
+import dev.trivet.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,7 +46,7 @@ final class VolumeModelTest {
 
   @Test
   void everyProgramLeavesWhatTheModelSays() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       runAndCompare(seed);
     }
   }

@@ -2,10 +2,10 @@ package dev.trivet.mount.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.testing.Seeds;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,13 +39,12 @@ final class JournalModelTest {
         Arrays.stream(Event.values())
             .flatMap(event -> Collections.nCopies(limitOf(event), event).stream())
             .toList();
-    Long only = Long.getLong("trivet.seed");
-    LongStream seeds = only == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(only);
 
-    seeds.forEach(
-        seed ->
-            new Explorer(seed % 2 == 0 ? 3 : 1 + Math.floorMod(seed, 5), events)
-                .walk(seed, WALK_STEPS));
+    Seeds.take(SEEDS)
+        .forEach(
+            seed ->
+                new Explorer(seed % 2 == 0 ? 3 : 1 + Math.floorMod(seed, 5), events)
+                    .walk(seed, WALK_STEPS));
   }
 
   private static int limitOf(Event event) {

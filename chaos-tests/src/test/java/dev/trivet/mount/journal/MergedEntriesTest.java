@@ -8,6 +8,7 @@ import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Write;
 import dev.trivet.proto.journal.JournalOperations;
+import dev.trivet.testing.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ final class MergedEntriesTest {
 
   @Test
   void mergingChangesNeitherContentNorAttributes() throws IOException {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    for (long seed : Seeds.take(SEEDS)) {
       SplittableRandom random = new SplittableRandom(seed);
       List<JournalEntry> entries =
           IntStream.rangeClosed(1, random.nextInt(1, 24))

@@ -2,6 +2,7 @@ package dev.trivet.mount.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.testing.Seeds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
@@ -19,7 +20,7 @@ final class DirtyRangesTest {
 
   @Test
   void anOverlayShowsTheLastWriteOfEachByteAndNothingElse() {
-    for (long seed = 1; seed <= PROGRAMS; seed++) {
+    for (long seed : Seeds.take(PROGRAMS)) {
       run(seed, FILE_BYTES, 60);
     }
   }
