@@ -1,5 +1,5 @@
-# Runs .ci/run for every change. For a tag vVERSION, it then builds the release, pushes the image and the chart to the repository's own
-# registry, and attaches the files to a draft.
+# Runs the stages of .ci/run side by side for every change, and all tests each week and for a tag. For a tag vVERSION, it then builds the
+# release, pushes the image and the chart to the repository's own registry, and attaches the files to a draft.
 name: CI
 
 on:
@@ -7,14 +7,21 @@ on:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [lint default, system, areas, demo archive swarm]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     container:
       image: debian:12
       # The tests mount FUSE and start Docker daemons, whose data cannot be on the container's overlay file system.
@@ -26,11 +33,38 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25", cache: maven}
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/prepare-cgroups && .ci/run
+      - run: .ci/prepare-cgroups && .ci/run ${{ matrix.stages }}
+        env:
+          CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+
+  # One machine would need longer than a job may take.
+  all:
+    if: github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    container:
+      image: debian:12
+      options: --privileged --init --volume /tmp --volume /var/tmp
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git libc6-dev procps
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25", cache: maven}
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
+      - run: .ci/prepare-cgroups && .ci/run all
+        env:
+          TEST_PART: ${{ matrix.part }}/${{ strategy.job-total }}
 
   build:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, all]
     strategy:
       matrix:
         include:

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.foreign.ForeignProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -73,6 +74,33 @@ final class AllStagesIT {
   }
 
   @Test
+  void thePartsHaveEveryStageOnceAndEachHasTheBuild() throws Exception {
+    run(
+        """
+        '%1$s' >../whole
+        for part in 1 2 3; do TEST_PART=$part/3 '%1$s'; done >../parts
+        """
+            .formatted(Path.of("../chaos-tests/stages").toAbsolutePath()));
+    List<String> expected = new ArrayList<>(Files.readAllLines(directory.resolve("whole")));
+    expected.addAll(List.of("build", "build"));
+
+    assertThat(Files.readAllLines(directory.resolve("parts")))
+        .containsExactlyInAnyOrderElementsOf(expected);
+  }
+
+  @Test
+  void eachCommitHasItsOwnFirstSeedWhichMavenGets() throws Exception {
+    run("bash trivet first-seed >../seeds; " + COMMIT + "; bash trivet first-seed >>../seeds");
+    List<String> seeds = Files.readAllLines(directory.resolve("seeds"));
+    var _ = startedStages();
+
+    assertThat(seeds).hasSize(2).doesNotHaveDuplicates();
+    assertThat(directory.resolve("arguments"))
+        .content()
+        .contains("-Dtrivet.first-seed=" + seeds.getLast() + " ");
+  }
+
+  @Test
   void aRunWithUncommittedChangesDoesNotCount() throws Exception {
     run("touch changed");
     assertThat(startedStages()).contains("short-runs");
@@ -88,6 +116,7 @@ final class AllStagesIT {
 
   private void run(String script) throws Exception {
     ProcessBuilder shell = new ProcessBuilder("bash", "-ec", script);
+    shell.environment().keySet().removeAll(List.of("FIRST_SEED", "TEST_PART"));
     shell.environment().put("JAVA_HOME", System.getProperty("java.home"));
     Process process =
         shell.directory(directory.resolve("checkout").toFile()).redirectErrorStream(true).start();
