@@ -12,6 +12,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
+import dev.trivet.peer.internal.frames.FrameService;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -64,7 +65,7 @@ final class FrameAuthenticationIT extends FramePorts {
           return call.payload();
         });
     router.register(USER, call -> UTF_8.encode(call.caller().user()));
-    start("127.0.0.1", node.served().withFrames(router));
+    start("127.0.0.1", node.served().withFrames((FrameService) router));
   }
 
   @Test

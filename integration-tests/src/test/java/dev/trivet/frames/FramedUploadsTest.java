@@ -18,6 +18,7 @@ import dev.trivet.extents.RawFrames;
 import dev.trivet.frames.internal.ExtentFrames;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.data.DataPath;
+import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
@@ -224,7 +225,9 @@ final class FramedUploadsTest extends FramePorts {
 
   @Test
   void anOlderNodeGetsTheUploadOverGrpc() throws Exception {
-    start("127.0.0.1", node.served().withFrames(new FrameRouter(node.self, node.guard)));
+    start(
+        "127.0.0.1",
+        node.served().withFrames((FrameService) new FrameRouter(node.self, node.guard)));
     long calls = grpcUploads();
 
     try (TrivetClient client = builder("root").connect()) {

@@ -221,7 +221,7 @@ final class SharedModelIT {
 
       mount.put("second", new byte[1]);
       LockRange range = LockRange.newBuilder().setIsExclusive(true).build();
-      assertThat(mount.shared.locks().tryLock(mount.open("second"), new HeldLock(1, 1, 1, range)))
+      assertThat(mount.locks().tryLock(mount.open("second"), new HeldLock(1, 1, 1, range)))
           .isTrue();
 
       assertThat(mount.channel.calls()).isSubsetOf("FollowChanges");

@@ -203,6 +203,11 @@ final class SharingMount implements AutoCloseable {
   }
 
   /** Ends the mount without writing anything back. */
+  @SuppressWarnings("deprecation") // So that the released adapter of the locks is tested too.
+  dev.trivet.mount.shared.SharedLocks locks() {
+    return shared.locks();
+  }
+
   @Override
   public void close() {
     session.close();

@@ -14,7 +14,6 @@ import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.shared.HeldLock;
-import dev.trivet.mount.shared.SharedLocks;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
@@ -256,7 +255,7 @@ final class SharingProgram implements AutoCloseable {
   }
 
   private void close(Handle handle) {
-    handle.mount.shared.locks().released(handle.inode, handle.owner);
+    handle.mount.locks().released(handle.inode, handle.owner);
     handle.mount.close(handle.inode);
     handles.remove(handle);
   }
@@ -278,18 +277,19 @@ final class SharingProgram implements AutoCloseable {
             .setIsFlock(isFlock)
             .setIsExclusive(type == 2)
             .build();
-    SharedLocks locks = handle.mount.shared.locks();
     boolean isFree =
         handles.stream()
             .filter(other -> other != handle && other.file == handle.file && type != 0)
             .flatMapToInt(other -> Arrays.stream(other.locks, start, end + 1))
             .allMatch(held -> held == 0 || held + type == 2);
     if (type == 0) {
-      locks.unlock(handle.inode, handle.owner, range);
+      handle.mount.locks().unlock(handle.inode, handle.owner, range);
     } else {
       HeldLock wanted = new HeldLock(handle.owner, handle.owner, 1, range);
-      assertThat(locks.test(handle.inode, wanted) == null).as("F_GETLK").isEqualTo(isFree);
-      assertThat(locks.tryLock(handle.inode, wanted)).as("lock").isEqualTo(isFree);
+      assertThat(handle.mount.locks().test(handle.inode, wanted) == null)
+          .as("F_GETLK")
+          .isEqualTo(isFree);
+      assertThat(handle.mount.locks().tryLock(handle.inode, wanted)).as("lock").isEqualTo(isFree);
     }
     if (isFree || (isFlock && type == 2)) {
       Arrays.fill(handle.locks, start, end + 1, isFree ? type : 0);

@@ -66,6 +66,7 @@ import dev.trivet.lessor.Lessor;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
+import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Membership;
 import dev.trivet.replicate.SteadyClock;
@@ -356,7 +357,7 @@ public final class ClientApi implements AutoCloseable {
                 monitoring.around("grpc", interceptors),
                 handlers,
                 JsonGateway.conversations(services, monitoring.around("json", interceptors)))
-            .withFrames(frames),
+            .withFrames((FrameService) frames),
         console,
         watches,
         authentication,

@@ -105,6 +105,8 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private record Pause(long untilNanos, long lengthNanos) {}
 
   /** The caller owns the arguments, which must outlive this object. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public MissingFetcher(LocalExtents local, Store store, PeerNetwork network) {
     this(local, new Placement(store, network, local.space()::room));
   }

@@ -76,6 +76,8 @@ public final class JournalRecovery implements AutoCloseable {
           THREADS, Thread.ofPlatform().name("journal-recovery-", 0).daemon().factory());
 
   /** The form of 0.3.0. An entry that names an extent waits for a leader that can check it. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public JournalRecovery(
       CommandLog log, PeerNetwork peers, Supplier<AppliedJournals> applied, HolderService local) {
     this(log, peers, applied, local, _ -> false);
@@ -108,6 +110,8 @@ public final class JournalRecovery implements AutoCloseable {
   }
 
   /** The form of 0.3.0, at its feature level. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public void round(long nowMillis, List<Member> voters) {
     round(nowMillis, voters, FeatureLevel.LARGE_DATA - 1);
   }

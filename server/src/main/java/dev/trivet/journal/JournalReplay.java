@@ -51,6 +51,8 @@ public final class JournalReplay {
   private final LongAdder incomplete = new LongAdder();
 
   /** The form of 0.3.0, which replays no entry that names an extent. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public JournalReplay(Function<JournalCommand, Outcome> commit) {
     this(commit, _ -> false);
   }

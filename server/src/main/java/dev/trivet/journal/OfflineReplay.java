@@ -45,6 +45,7 @@ public final class OfflineReplay {
    *
    * @throws IOException before any change, if a journal may name extents (feature level 7)
    */
+  @Deprecated
   public static LogPosition closeAll(StateMachine state, LogPosition last, Segments segments)
       throws IOException {
     try (ReadView view = state.store().view()) {

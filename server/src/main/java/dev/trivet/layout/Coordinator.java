@@ -64,6 +64,8 @@ public final class Coordinator {
       long nowMillis,
       int featureLevel) {
     /** The form of 0.3.0, at its feature level. */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
     public Observation(
         List<MemberView> views,
         Supplier<PartitionSizes> sizes,

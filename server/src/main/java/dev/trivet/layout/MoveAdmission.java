@@ -51,6 +51,8 @@ public final class MoveAdmission {
   }
 
   /** The form of 0.3.0, at its feature level. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public static void requireDrainable(
       String name, Layout layout, List<MemberView> views, PartitionSizes sizes) {
     requireDrainable(name, layout, views, sizes, FeatureLevel.LARGE_DATA - 1);

@@ -39,6 +39,8 @@ public final class JournalDuties implements AutoCloseable {
   private final PeriodicTask periodicTask = new PeriodicTask("journals", ROUND, this::round);
 
   /** The form of 0.3.0. An entry that names a new extent waits for a leader that can check it. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public JournalDuties(Replica replica, Store store, PeerNetwork peers, Segments segments) {
     this(replica, store, peers, segments, new NamedExtents(store, _ -> Map.of()));
   }

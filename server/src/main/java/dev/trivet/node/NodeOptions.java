@@ -76,6 +76,8 @@ public record NodeOptions(
   }
 
   /** The form of 0.3.0, which keeps all key history. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public NodeOptions(
       String name,
       Path data,

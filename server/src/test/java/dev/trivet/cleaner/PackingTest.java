@@ -55,6 +55,7 @@ final class PackingTest {
   void inlineContentIsReturnedOnlyUntilItIsPacked() {
     node.upgrade();
     bucket.put("k", OBJECT);
+    @SuppressWarnings("deprecation") // This is the test of that form.
     Supplier<ByteString> content =
         () ->
             node.read(

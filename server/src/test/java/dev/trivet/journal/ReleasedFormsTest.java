@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journal methods of 0.3.0 that the node no longer calls. */
+@SuppressWarnings("deprecation")
 final class ReleasedFormsTest {
   @TempDir Path directory;
 

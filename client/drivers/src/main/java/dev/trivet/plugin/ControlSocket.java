@@ -16,6 +16,7 @@ public final class ControlSocket implements AutoCloseable {
   }
 
   /** Returns once the driver that serves the socket, if any, has handed over its mounts. */
+  @Deprecated
   public static void takeOver(Path path, Volumes volumes) {
     Predecessor.displace(path, true, volumes::list);
   }
@@ -33,6 +34,7 @@ public final class ControlSocket implements AutoCloseable {
    *
    * @param handOver leaves the mounts to the caller and calls {@link #stopListening}, or throws
    */
+  @Deprecated
   public static ControlSocket serve(Path path, Runnable handOver) throws IOException {
     return new ControlSocket(PluginSocket.serve(path, handler(handOver)));
   }

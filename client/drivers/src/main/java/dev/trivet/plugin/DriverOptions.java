@@ -58,6 +58,8 @@ public record DriverOptions(
   private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
 
   /** Without options for the root directory and the sharing mode. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public DriverOptions(
       long quotaBytes,
       Durability durability,

@@ -58,6 +58,8 @@ public final class Installation {
       boolean wantsFirewall,
       String dataDisk) {
     /** With the data in Docker volumes. */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
     public Request(
         List<String> servers,
         String image,
@@ -78,6 +80,8 @@ public final class Installation {
     }
 
     /** Without a firewall. */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
     public Request(
         List<String> servers,
         String image,

@@ -48,6 +48,8 @@ public record StatusReport(
   private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
 
   /** Without the state of the firewalls. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public StatusReport(
       List<Node> nodes,
       Map<String, String> drivers,
@@ -76,6 +78,8 @@ public record StatusReport(
       String data,
       String encrypted) {
     /** Without the facts about its disk. */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
     public Node(
         String name, String server, String address, String task, String state, String image) {
       this(name, server, address, task, state, image, "", ServerCheck.UNKNOWN);

@@ -67,6 +67,8 @@ public final class CopyGuard {
   }
 
   /** The form of 0.3.0, which asks this node's disk about one extent at a time. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public CopyGuard(
       CommandLog log,
       Membership membership,

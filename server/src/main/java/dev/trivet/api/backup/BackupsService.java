@@ -59,6 +59,8 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   private final SecureRandom random = new SecureRandom();
 
   /** The form of 0.3.0, which had no imported keys: see {@link PortableKeys#withUnknownSecret}. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public BackupsService(
       CommandLog log,
       Store store,

@@ -85,6 +85,7 @@ public final class ObjectReader {
   }
 
   /** The form of 0.3.0, which has to search the buckets for a version that is in a pack. */
+  @Deprecated
   public ObjectRange range(Manifest manifest, long offset, long length) {
     Predicate<BucketRecord> findsContent =
         bucket ->

@@ -101,6 +101,8 @@ public final class WebConsole {
   private final List<ServerInterceptor> interceptors;
 
   /** A console that has no service of its own but this one. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public WebConsole(
       ConsoleService service,
       BooleanSupplier isAuthEnabled,

@@ -45,6 +45,8 @@ public final class HealthPages {
    * @param etcdVersion the version of etcd whose API is served
    * @param version Trivet's own
    */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public static Map<String, HttpHandler> handlers(
       CommandLog log, Store store, HttpHandler metrics, String etcdVersion, String version) {
     return handlers(log, store, () -> 1, metrics, etcdVersion, version);

@@ -35,7 +35,8 @@ public record Served(
   }
 
   /** The form of 0.3.0. */
-  @SuppressWarnings("deprecation")
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Served(
       List<BindableService> services,
       List<ServerInterceptor> interceptors,
@@ -53,7 +54,7 @@ public record Served(
       Map<String, HttpHandler> handlers,
       Map<String, StreamingHttpHandler> conversations,
       CrossOrigin origins) {
-    this(services, interceptors, handlers, conversations, origins, null);
+    this(services, interceptors, handlers, conversations, origins, (FrameService) null);
   }
 
   /** For pages of any origin. */
@@ -83,7 +84,8 @@ public record Served(
   }
 
   /** The form of 0.3.0. */
-  @SuppressWarnings("deprecation")
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Served withFrames(dev.trivet.api.port.frames.FrameService service) {
     return withFrames((FrameService) service);
   }
@@ -93,7 +95,7 @@ public record Served(
    *
    * @throws IllegalStateException if the service has only the internal type
    */
-  @SuppressWarnings("deprecation")
+  @Deprecated
   public dev.trivet.api.port.frames.@Nullable FrameService frames() {
     return switch (frameService) {
       case null -> null;

@@ -35,11 +35,15 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
   private final Supplier<List<String>> absentHolders;
   private final Predicate<String> isReplaced;
 
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public ScrubService(LocalScrub local, PeerNetwork peers) {
     this(local, peers, List::of, _ -> false);
   }
 
   /** The form of 0.3.0. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public ScrubService(LocalScrub local, PeerNetwork peers, Supplier<List<String>> absentHolders) {
     this(local, peers, absentHolders, _ -> false);
   }

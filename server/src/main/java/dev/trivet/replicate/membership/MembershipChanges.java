@@ -62,6 +62,8 @@ public final class MembershipChanges implements Membership {
   private final AtomicBoolean isChanging = new AtomicBoolean();
   private volatile List<Member> admitting = List.of();
 
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public MembershipChanges(
       RaftServer server,
       RaftServer.Division division,

@@ -45,6 +45,8 @@ public final class Journals {
   private Journals() {}
 
   /** The form of 0.3.0: one of the volume's journals, which is closed only if all are. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public static @Nullable JournalRecord find(Rows rows, long volumeId) {
     return all(rows, volumeId).stream().findFirst().orElse(null);
   }
@@ -94,6 +96,8 @@ public final class Journals {
   }
 
   /** The form of 0.3.0: the first of {@link #allUnclosed}, or null if all are closed. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public static @Nullable JournalRecord unclosed(Rows rows, long volumeId) {
     return allUnclosed(rows, volumeId).stream().findFirst().orElse(null);
   }
@@ -161,6 +165,8 @@ public final class Journals {
   }
 
   /** The form of 0.3.0: the volume's only journal, which names no extents. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public static @Nullable JournalRecord open(
       EntryContext context, SessionRecord session, JournalVoters voters, long applied) {
     return open(context, session, voters, applied, null, false);

@@ -108,6 +108,7 @@ public final class ObjectQueries {
    * @throws IllegalStateException if they are not in the store. From feature level 7 on they may be
    *     in a pack, which {@link SmallObjects#require} finds.
    */
+  @Deprecated
   public static ByteString inlineContent(Rows rows, Manifest manifest) {
     byte[] row = rows.get(Table.INLINE, ObjectRows.number(manifest.getVersion()));
     if (row == null) {

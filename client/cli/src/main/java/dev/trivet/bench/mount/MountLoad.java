@@ -27,6 +27,8 @@ public record MountLoad(
     boolean scales,
     List<Long> pids) {
   /** A load that reports no CPU time. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public MountLoad(
       Path directory,
       Set<Row> rows,

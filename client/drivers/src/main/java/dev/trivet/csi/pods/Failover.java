@@ -51,6 +51,8 @@ public final class Failover implements Reconciler {
   private final Map<String, Long> nextTaintCheck = new HashMap<>();
 
   /** Leaves fencing to the mounts of the replacements. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Failover(
       KubernetesApi api,
       String driverName,

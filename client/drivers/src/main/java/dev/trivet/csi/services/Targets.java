@@ -49,6 +49,8 @@ public final class Targets {
    * @param root the core's mount directory
    * @param limit how long a call waits for a mount or an unmount
    */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Targets(DriverCore core, Path root, Duration limit) {
     this(core, root, limit, _ -> {});
   }

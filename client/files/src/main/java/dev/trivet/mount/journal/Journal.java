@@ -94,6 +94,7 @@ public final class Journal implements AutoCloseable {
    *
    * @param linger how long an entry waits for others to share its command
    */
+  @Deprecated
   public static Journal start(JournalTarget target, Duration linger) {
     return new Journal(linger, null).startSender(target, null);
   }

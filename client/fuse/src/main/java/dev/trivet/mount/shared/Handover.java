@@ -41,6 +41,7 @@ public record Handover(List<OpenInode> files, InodeSet lostWrites) {
    *
    * @param track finds an inode's file in that table, or adds it
    */
+  @Deprecated
   public <F extends BufferedFile> void restore(BufferedFiles<F> table, LongFunction<F> track) {
     table.lostWrites().addAll(lostWrites);
     for (OpenInode each : files) {

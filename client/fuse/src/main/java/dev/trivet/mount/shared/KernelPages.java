@@ -218,6 +218,7 @@ public final class KernelPages {
   }
 
   /** As the other, for the open files only. */
+  @Deprecated
   public void awaitCurrent() throws InterruptedException {
     awaitCurrent(NO_INODE);
   }

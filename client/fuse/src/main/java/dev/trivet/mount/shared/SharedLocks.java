@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The file locks of a {@link SharedMount}, for programs that were built against release 0.3.0. Each
  * method is that of {@link FileLocks}, which the mount itself uses. Thread-safe.
  */
+@Deprecated
 public final class SharedLocks {
   private final FileLocks locks;
 

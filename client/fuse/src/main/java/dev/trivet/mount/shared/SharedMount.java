@@ -72,6 +72,7 @@ public final class SharedMount implements FileSystemSource {
   }
 
   /** Continues the mount of another process, with the same session. Blocks. */
+  @Deprecated
   public static SharedMount resume(SharedSession session, Settings settings, Resumption previous) {
     return resume(stateOf(session, settings), previous);
   }
@@ -205,6 +206,7 @@ public final class SharedMount implements FileSystemSource {
     return isCurrent;
   }
 
+  @Deprecated
   public SharedLocks locks() {
     return new SharedLocks(files.locks());
   }

@@ -46,13 +46,16 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
   private final FrameConnections frames;
   private final Set<AsciiString> singleRequestPaths;
 
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public ProtocolDetector(
       HttpConnections connections, InboundLimits limits, Set<AsciiString> singleRequestPaths) {
     this(connections, new FrameConnections(null, Runnable::run), limits, singleRequestPaths);
   }
 
   /** The form of 0.3.0. */
-  @SuppressWarnings("deprecation")
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public ProtocolDetector(
       HttpConnections connections,
       dev.trivet.api.port.frames.FrameConnections frames,
