@@ -1,5 +1,8 @@
 package dev.trivet.api;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.api.edge.Calls;
 import dev.trivet.api.accesskeys.AccessKeysService;
 import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.accesskeys.SecretKeys;
@@ -94,7 +97,7 @@ import java.util.function.Supplier;
  */
 public final class ClientApi implements AutoCloseable {
   /** Shorter than etcd's ten minutes, which is longer than many clusters retain their history. */
-  private static final Duration WATCH_IDLE = Duration.ofMinutes(1);
+  @Internal public static final Duration WATCH_IDLE = Duration.ofMinutes(1);
 
   private final Served served;
   private final FrameRouter frames;
@@ -106,6 +109,7 @@ public final class ClientApi implements AutoCloseable {
   private final WebhookDispatcher webhooks;
   private final ObjectStore objects;
   private final Credentials accessKeys;
+  private final Runnable endTimeouts;
 
   /**
    * The API's dependencies. The caller owns them, and they outlive the API.
@@ -156,7 +160,9 @@ public final class ClientApi implements AutoCloseable {
       WebhookDispatcher webhooks,
       ObjectStore objects,
       Credentials accessKeys,
-      FrameRouter frames) {
+      FrameRouter frames,
+      Runnable endTimeouts) {
+    this.endTimeouts = endTimeouts;
     this.frames = frames;
     this.accessKeys = accessKeys;
     this.objects = objects;
@@ -171,10 +177,16 @@ public final class ClientApi implements AutoCloseable {
 
   /** Creates the services and starts their background tasks. */
   public static ClientApi open(Floors floors) {
-    return open(floors, WATCH_IDLE);
+    return open(floors, DutyRunner.standalone(), WATCH_IDLE);
   }
 
-  static ClientApi open(Floors floors, Duration watchIdle) {
+  /**
+   * Creates the services, and starts their duties on the node's runner.
+   *
+   * @param watchIdle how long a watcher must be idle before it gets a progress notification
+   */
+  @Internal
+  public static ClientApi open(Floors floors, DutyRunner runner, Duration watchIdle) {
     KnownLeader leader = new KnownLeader(floors.log());
     LeaderRequirement requirement = new LeaderRequirement(leader);
     Headers headers = new Headers(floors.clusterId(), floors.self(), leader);
@@ -265,7 +277,7 @@ public final class ClientApi implements AutoCloseable {
     AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
     WebhookDispatcher webhooks =
         new WebhookDispatcher(
-            floors.log(), floors.store(), floors.accessKeySecret(), admin::currentStatus);
+            floors.log(), floors.store(), floors.accessKeySecret(), admin::currentStatus, runner);
     monitoring.add(webhooks);
     FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
     new FramedReads(floors.log(), floors.store(), floors.extents())
@@ -347,9 +359,9 @@ public final class ClientApi implements AutoCloseable {
             floors.membership()::members,
             floors.clusterId(),
             monitoring.around("console", interceptors));
-    watches.start();
+    watches.start(runner);
     monitoring.exportStatus(admin::currentStatus);
-    monitoring.start();
+    monitoring.start(runner);
     webhooks.start();
     return new ClientApi(
         new Served(
@@ -366,7 +378,8 @@ public final class ClientApi implements AutoCloseable {
         webhooks,
         objects,
         new StoredCredentials(unsigned, floors.store(), secretKeys),
-        frames);
+        frames,
+        Calls.startTimeouts(runner));
   }
 
   private static AdminService admin(
@@ -451,5 +464,6 @@ public final class ClientApi implements AutoCloseable {
     authentication.close();
     space.close();
     monitoring.close();
+    endTimeouts.run();
   }
 }

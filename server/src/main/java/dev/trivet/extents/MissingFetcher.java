@@ -2,6 +2,13 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.time.Duration;
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
@@ -36,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * written, a copy was damaged, or the disk is new. With a layout, it fetches only those of its own
  * partitions.
  *
- * <p>The platform thread {@code missing-extents} scans the table of missing extents, is woken when
+ * <p>The duty {@code missing-extents} scans the table of missing extents, is woken when
  * an entry adds to it, and runs the copies on a few virtual threads. An extent that no node
  * supplies is retried with a backoff that doubles up to half a minute.
  */
@@ -44,7 +51,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MissingFetcher.class);
   private static final int COPIES_AT_ONCE = 4;
   private static final int PAGE = 256;
-  private static final long ROUND_MILLIS = 2_000;
+  private static final Duration ROUND = Duration.ofSeconds(2);
   private static final long CLOSE_SECONDS = 5;
   private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -70,7 +77,6 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final Placement placement;
   private final ExtentCopier copier;
   private final LongSupplier nanoClock;
-  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final Semaphore copies = new Semaphore(COPIES_AT_ONCE);
   private final Set<ExtentId> inFlight = ConcurrentHashMap.newKeySet();
   private final Map<ExtentId, Pause> pauses = new ConcurrentHashMap<>();
@@ -80,8 +86,12 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final AtomicLong failed = new AtomicLong();
   private final ExecutorService copyThreads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("extent-copy").factory());
-  private final Thread thread =
-      Thread.ofPlatform().name("missing-extents").daemon().unstarted(this::work);
+  private final Progress progress = new Progress();
+  private final Duty duty =
+      Duty.named("missing-extents", Schedule.every(ROUND).startingAtOnce())
+          .logging(DutyEvents.failingAs(getMarker("MissingFetcher.a-look-for-missing-extents-failed")))
+          .showing(progress)
+          .running(this::step);
 
   /**
    * The number of requested comparisons of the table with the disk, including the one at startup.
@@ -119,14 +129,19 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   MissingFetcher(LocalExtents local, Placement placement, LongSupplier nanoClock) {
     this.placement = placement;
     this.local = local;
-    this.rows = new MissingRows(local, placement);
-    this.copier = new ExtentCopier(local, placement, this::noteLost, _ -> {});
+    this.rows = new MissingRows(local, placement, progress::note);
+    this.copier = new ExtentCopier(local, placement, this::noteLost, _ -> progress.note());
     this.nanoClock = nanoClock;
     this.comparedNanos = nanoClock.getAsLong();
   }
 
   public void start() {
-    thread.start();
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   /** How many extents were fetched since the start. */
@@ -174,7 +189,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
         lost.remove(id);
       } else if (change instanceof Change.LayoutChanged
           || (change instanceof Change.ExtentReferenced(var id) && !local.isHere(id))) {
-        wake();
+        duty.wake();
       }
     }
   }
@@ -182,17 +197,17 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   @Override
   public void onRestored() {
     var _ = asked.incrementAndGet();
-    wake();
+    duty.wake();
   }
 
   /** Ends the threads; the store must still be open. */
   @Override
   public void close() {
     isClosing = true;
-    wake();
+    duty.stop();
     copyThreads.shutdownNow();
+    var _ = duty.awaitEnd(Duration.ofSeconds(CLOSE_SECONDS));
     try {
-      thread.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
       if (!copyThreads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
         LOG.warn(
             getMarker("MissingFetcher.copies-of-extents-did-not-end-in-time"),
@@ -203,40 +218,24 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     }
   }
 
-  private void wake() {
-    // If the queue is full, a wakeup is already pending.
-    var _ = wakeUps.offer(true);
-  }
 
-  private void work() {
-    try {
-      while (!isClosing) {
-        roundOrLog();
-        var _ = wakeUps.poll(ROUND_MILLIS, TimeUnit.MILLISECONDS);
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
-  }
 
-  private void roundOrLog() throws InterruptedException {
+  private void step() throws IOException, InterruptedException {
     try {
       round();
     } catch (IOException | RuntimeException e) {
-      // Keep the thread alive; the next round retries.
+      // The table may be incomplete now, so the next round compares it with the disk.
       var _ = asked.incrementAndGet();
-      if (isClosing) {
-        return;
-      }
-      LOG.error(
-          getMarker("MissingFetcher.a-look-for-missing-extents-failed"),
-          "a look for missing extents failed",
-          e);
+      throw e;
     }
   }
 
   private void round() throws IOException, InterruptedException {
-    local.tidy(() -> isClosing);
+    local.tidy(
+() -> {
+ progress.note();
+ return isClosing;
+});
     // Read first, so that a snapshot installed meanwhile triggers another comparison.
     long now = asked.get();
     BitSet held = placement.heldPartitions();
@@ -277,6 +276,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
           return;
         }
         consider(id);
+        progress.note();
         after = id;
       }
       if (pauses.size() >= MAX_PAUSES

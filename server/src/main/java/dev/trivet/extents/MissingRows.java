@@ -31,8 +31,17 @@ final class MissingRows {
   private final LocalExtents local;
   private final Store store;
   private final Placement placement;
+  private final Runnable onProgress;
 
   MissingRows(LocalExtents local, Placement placement) {
+    this(local, placement, () -> {});
+  }
+
+  /**
+   * @param onProgress called for each part of a comparison with the disk
+   */
+  MissingRows(LocalExtents local, Placement placement, Runnable onProgress) {
+    this.onProgress = onProgress;
     this.local = local;
     this.store = placement.store();
     this.placement = placement;
@@ -90,6 +99,7 @@ final class MissingRows {
       try (ReadView view = store.view()) {
         step = ObjectQueries.referencedInPartition(view, partition, after, STEP);
       }
+      onProgress.run();
       Set<ExtentId> present = local.presentAmong(step);
       for (ExtentId id : step) {
         if (!present.contains(id)) {

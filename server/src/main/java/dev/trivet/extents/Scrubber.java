@@ -2,6 +2,12 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.MetricsPage;
@@ -35,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * reach the last ones. It waits while this node has anything to repair, and skips files that are
  * less than a day old.
  *
- * <p>Owns the platform thread {@code extent-scrubber}.
+ * <p>Owns the duty {@code extent-scrubber}.
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
@@ -48,7 +54,7 @@ public final class Scrubber implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofDays(1);
   private static final long HEALING_SECONDS = 1;
   private static final long MAX_HEALING_SECONDS = 600;
-  private static final long CLOSE_SECONDS = 5;
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
   private static final int PAGE = 10_000;
 
   /** Fewer than the operations that {@link Disk} admits, so that clients' reads find room. */
@@ -65,9 +71,12 @@ public final class Scrubber implements AutoCloseable {
   private final AtomicLong passes = new AtomicLong();
   private final AtomicLong readBytes = new AtomicLong();
   private final AtomicLong owedNanos = new AtomicLong();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("extent-scrubber").daemon().factory());
+  private final Progress progress = new Progress();
+  private final Duty duty =
+      Duty.named("extent-scrubber", Schedule.every(PAUSE).startingAfter(FIRST_PAUSE))
+          .logging(DutyEvents.failingAs(getMarker("Scrubber.a-pass-of-the-scrubber-failed")))
+          .showing(progress)
+          .running(this::pass);
 
   /** The bytes read in the current pass. Confined to the thread, like the next field. */
   private long passBytes;
@@ -114,23 +123,22 @@ public final class Scrubber implements AutoCloseable {
   }
 
   public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::passOrLog, FIRST_PAUSE.toSeconds(), PAUSE.toSeconds(), TimeUnit.SECONDS);
+    start(DutyRunner.standalone());
   }
 
-  /** Ends the thread. */
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
+  }
+
+  /** Ends the duty. */
   @Override
   public void close() {
-    thread.shutdownNow();
-    try {
-      if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-        LOG.warn(
-            getMarker("Scrubber.a-pass-of-the-scrubber-did-not-end-in-time"),
-            "a pass of the scrubber did not end in time");
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+    duty.close();
+    if (!duty.awaitEnd(CLOSE_LIMIT)) {
+      LOG.warn(
+          getMarker("Scrubber.a-pass-of-the-scrubber-did-not-end-in-time"),
+          "a pass of the scrubber did not end in time");
     }
   }
 
@@ -143,17 +151,6 @@ public final class Scrubber implements AutoCloseable {
         readBytes.get());
   }
 
-  private void passOrLog() {
-    try {
-      pass();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      // Keep the schedule alive; the next pass retries.
-      LOG.warn(
-          getMarker("Scrubber.a-pass-of-the-scrubber-failed"), "a pass of the scrubber failed", e);
-    }
-  }
 
   /** Reads each extent that is old enough once. */
   void pass() throws InterruptedException {
@@ -187,6 +184,7 @@ public final class Scrubber implements AutoCloseable {
           return;
         }
         awaitWhole();
+        progress.note();
         if (isOld(id)) {
           passBytes += verify(id, pace.bytesASecond()).orElse(0);
         }
@@ -200,6 +198,7 @@ public final class Scrubber implements AutoCloseable {
     long waited = 0;
     while (local.damagedCount() > hopeless || !isReconciled.getAsBoolean()) {
       TimeUnit.SECONDS.sleep(HEALING_SECONDS);
+      progress.note();
       waited += HEALING_SECONDS;
       if (waited >= pace.healingSeconds()) {
         hopeless = local.damagedCount();
@@ -296,6 +295,7 @@ public final class Scrubber implements AutoCloseable {
   /** Sleeps between two reads, to limit the rate. */
   private void rest(int bytes, long bytesPerSecond, Lock resting) {
     readBytes.addAndGet(bytes);
+    progress.note();
     local.priority().giveWay();
     try {
       if (owedNanos.addAndGet(TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond) >= MIN_REST_NANOS) {

@@ -2,6 +2,12 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
@@ -63,20 +69,21 @@ import org.slf4j.LoggerFactory;
  * <p>With a layout, a reader may be on a node without a copy. So the other members are asked what
  * their readers hold before anything is unlinked.
  *
- * <p>Owns the platform thread {@code extent-sweeper}.
+ * <p>Garbage and orphans are two duties, which share no state.
  */
 public final class Sweeper implements AutoCloseable {
   static final Duration GARBAGE_GRACE = Duration.ofMinutes(10);
   static final Duration ORPHAN_AGE = Duration.ofHours(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(Sweeper.class);
-  private static final long ROUND_SECONDS = 60;
-  private static final long TICK_SECONDS = 5;
-  private static final int GRACE_TICKS = (int) (GARBAGE_GRACE.toSeconds() / TICK_SECONDS);
+  private static final Duration ROUND = Duration.ofMinutes(1);
+  private static final Duration TICK = Duration.ofSeconds(5);
+  private static final int GRACE_TICKS = (int) GARBAGE_GRACE.dividedBy(TICK);
+  private static final long TICKS_PER_ROUND = ROUND.dividedBy(TICK);
   static final int VOLUME_GRACE_TICKS = 6;
   static final int LOW_SPACE_GRACE_TICKS = 2;
   private static final long BARRIER_SECONDS = 30;
-  private static final long CLOSE_SECONDS = 5;
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
   private static final int PAGE = 500;
 
   /** The files checked per round. With more files, a full pass takes several rounds. */
@@ -89,22 +96,35 @@ public final class Sweeper implements AutoCloseable {
   private final CommandLog log;
   private final InstantSource clock;
   private final Function<List<ExtentId>, Set<ExtentId>> heldElsewhere;
-  private final Outage outage = new Outage();
   private final AtomicLong unlinked = new AtomicLong();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("extent-sweeper").daemon().factory());
+  private final Progress garbageProgress = new Progress();
+  private final Progress orphanProgress = new Progress();
+  private final Duty garbageDuty =
+      Duty.named("garbage-sweeper", Schedule.every(TICK))
+          .logging(DutyEvents.failingAs(getMarker("Sweeper.an-early-sweep-failed")))
+          .showing(garbageProgress)
+          .running(this::sweepDueGarbage);
+  private final Duty orphanDuty =
+      Duty.named("orphan-sweeper", Schedule.every(ROUND))
+          .logging(
+              new DutyEvents(
+                  getMarker("Sweeper.a-round-of-the-sweeper-failed"),
+                  getMarker("Sweeper.no-read-barrier-so-that-orphans-stay-for-now"),
+                  getMarker("Sweeper.sweeping-again")))
+          .showing(orphanProgress)
+          .running(this::sweepOrphans);
 
-  /** Where the next round continues; null for the beginning. Confined to the thread. */
+  /** Where the next round continues; null for the beginning. Confined to the orphans' duty. */
   private @Nullable ExtentId passed;
 
-  /** The log time at the latest ticks, the newest first. Confined to the thread. */
+  /** The log time at the latest ticks, the newest first. Confined to the garbage's duty. */
   private final List<Long> tickTimes = new ArrayList<>();
 
-  /** Ticks have handled the garbage from before these log times. Confined to the thread. */
+  /** Ticks have handled the garbage from before these log times. Confined to that duty. */
   private long allSweptTo;
 
   private long volumesSweptTo;
+  private long tickCount;
 
   /** A file without a row. */
   private record Orphan(ExtentId id, long beganMillis) {}
@@ -133,10 +153,13 @@ public final class Sweeper implements AutoCloseable {
   }
 
   public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(this::round, ROUND_SECONDS, ROUND_SECONDS, TimeUnit.SECONDS);
-    var _ =
-        thread.scheduleWithFixedDelay(this::onTick, TICK_SECONDS, TICK_SECONDS, TimeUnit.SECONDS);
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(garbageDuty);
+    runner.start(orphanDuty);
   }
 
   /** How many files were unlinked since the start. */
@@ -144,48 +167,24 @@ public final class Sweeper implements AutoCloseable {
     return unlinked.get();
   }
 
-  /** Ends the thread; the store must still be open. */
+  /** Ends the duties; the store must still be open. */
   @Override
   public void close() {
-    thread.shutdownNow();
-    try {
-      if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-        LOG.warn(
-            getMarker("Sweeper.a-round-of-the-sweeper-did-not-end-in-time"),
-            "a round of the sweeper did not end in time");
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void round() {
-    try {
-      sweepGarbage();
-      sweepOrphans();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      if (outage.failed("no read barrier")) {
-        LOG.info(
-            getMarker("Sweeper.no-read-barrier-so-that-orphans-stay-for-now"),
-            "no read barrier, so that orphans stay for now: {}",
-            e.toString());
-      }
-    } catch (RuntimeException e) {
-      // Keep the schedule alive; the next round retries.
+    garbageDuty.close();
+    orphanDuty.close();
+    if (!garbageDuty.awaitEnd(CLOSE_LIMIT) || !orphanDuty.awaitEnd(CLOSE_LIMIT)) {
       LOG.warn(
-          getMarker("Sweeper.a-round-of-the-sweeper-failed"), "a round of the sweeper failed", e);
+          getMarker("Sweeper.a-round-of-the-sweeper-did-not-end-in-time"),
+          "a round of the sweeper did not end in time");
     }
   }
 
-  private void onTick() {
-    try {
-      tick();
-    } catch (RuntimeException e) {
-      // The regular round reports what keeps failing.
-      LOG.debug(getMarker("Sweeper.an-early-sweep-failed"), "an early sweep failed", e);
+
+  private void sweepDueGarbage() {
+    if (++tickCount % TICKS_PER_ROUND == 0) {
+      sweepGarbage();
     }
+    tick();
   }
 
   /** Unlinks the garbage whose short grace period has ended since the last tick. */
@@ -243,7 +242,9 @@ public final class Sweeper implements AutoCloseable {
       for (ExtentId id :
           notHeldElsewhere(page.stream().map(Garbage::id).filter(local::isHere).filter(isWanted))) {
         var _ = unlink(id);
+        garbageProgress.note();
       }
+      garbageProgress.note();
       last = page.isEmpty() ? last : page.getLast();
     } while (page.size() == PAGE);
   }
@@ -254,13 +255,11 @@ public final class Sweeper implements AutoCloseable {
       return;
     }
     var _ = log.readBarrier().get(BARRIER_SECONDS, TimeUnit.SECONDS);
-    if (outage.ended()) {
-      LOG.info(getMarker("Sweeper.sweeping-again"), "orphans can be removed again");
-    }
     try (ReadView view = store.view()) {
       orphans.removeIf(orphan -> ObjectQueries.extent(view, orphan.id()) != null);
     }
     for (ExtentId id : notHeldElsewhere(orphans.stream().map(Orphan::id))) {
+      orphanProgress.note();
       if (unlink(id)) {
         LOG.info(
             getMarker("Sweeper.nothing-refers-to-extent-unlinked"),
@@ -290,6 +289,7 @@ public final class Sweeper implements AutoCloseable {
   }
 
   private List<Orphan> orphansOf(List<ExtentId> ids) {
+    orphanProgress.note();
     List<ExtentId> unknown;
     long expiredBefore;
     try (ReadView view = store.view()) {

@@ -2,6 +2,13 @@ package dev.trivet.lessor;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.time.Duration;
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -79,7 +86,7 @@ import org.slf4j.LoggerFactory;
  * <p>Whether a lease exists is read from the table, which follows the applied state. The
  * confirmation guarantees that everything acknowledged before it has been applied.
  *
- * <p>Threads: {@code lessor} fills the table and proposes. Changes arrive on the apply thread, and
+ * <p>Threads: the duty {@code lease-expiry} fills the table and proposes. Changes arrive on the apply thread, and
  * renewals on any thread.
  */
 public final class Lessor implements AppliedListener, AutoCloseable {
@@ -104,11 +111,17 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   private final Deadlines deadlines = new Deadlines();
   private final Renewals renewals;
   private final LessorThread thread;
+  private final Progress progress = new Progress();
+  private final Duty duty =
+      Duty.named("lease-expiry", Schedule.timeCritical(Duration.ofMillis(ROUND_MILLIS)))
+          .logging(DutyEvents.failingAs(getMarker("Lessor.a-round-of-the-lessor-was-not-finished")))
+          .showing(progress)
+          .running(this::round);
 
   private volatile @Nullable CommandLog log;
   private volatile long revision;
 
-  /** The leases of a proposal whose outcome is unknown. Confined to the lessor thread. */
+  /** The leases of a proposal whose outcome is unknown. Confined to the duty's thread. */
   private List<Deadlines.Overdue> unsettled = List.of();
 
   public Lessor(Store store, PeerNetwork peers) {
@@ -126,12 +139,19 @@ public final class Lessor implements AppliedListener, AutoCloseable {
 
   /** Starts the lessor. The log must report its applied entries to this object. */
   public void start(CommandLog replicated) {
+    start(replicated, DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(CommandLog replicated, DutyRunner runner) {
+    runner.start(follow(replicated));
+  }
+
+  /** Returns the duty, which is not started. */
+  Duty follow(CommandLog replicated) {
     log = replicated;
     revision = storedRevision();
-    var _ =
-        thread
-            .executor()
-            .scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    return duty;
   }
 
   /** The service for other nodes, to register on the peer port. */
@@ -249,25 +269,16 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     }
   }
 
-  private void round() {
-    try {
-      // The clock only advances if it is read regularly.
-      long _ = clock.millis();
-      CommandLog known = log;
-      if (known != null) {
-        work(known, known.leadership());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      LOG.warn(
-          getMarker("Lessor.a-round-of-the-lessor-was-not-finished"),
-          "a round of the lessor was not finished",
-          e);
+  private void round() throws InterruptedException, ExecutionException, TimeoutException {
+    // The clock only advances if it is read regularly.
+    long _ = clock.millis();
+    CommandLog known = log;
+    if (known != null) {
+      work(known, known.leadership());
     }
   }
 
-  private void work(CommandLog known, Leadership leadership) throws InterruptedException {
+  private void work(CommandLog known, Leadership leadership) throws InterruptedException, ExecutionException, TimeoutException {
     Member leading = leadership.leader();
     if (leading != null) {
       // Cancels calls to the former leader.
@@ -276,9 +287,10 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     if (!leadership.isSelf() || deadlines.term() != leadership.term()) {
       deadlines.drop();
       unsettled = List.of();
-      if (!leadership.isSelf() || !isUpToDate(known)) {
+      if (!leadership.isSelf()) {
         return;
       }
+      catchUp(known);
       fill(leadership.term());
     }
     if (!unsettled.isEmpty() && !propose(known, leadership.term(), unsettled)) {
@@ -289,9 +301,10 @@ public final class Lessor implements AppliedListener, AutoCloseable {
       return;
     }
     long askedMillis = clock.millis();
-    if (deadlines.size() == 0 || !isUpToDate(known)) {
+    if (deadlines.size() == 0) {
       return;
     }
+    catchUp(known);
     List<Deadlines.Overdue> overdue;
     do {
       overdue = deadlines.takeOverdue(askedMillis, EXPIRE_LIMIT);
@@ -304,14 +317,9 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     }
   }
 
-  /** Whether all entries of earlier terms are applied, which holds once leadership is confirmed. */
-  private boolean isUpToDate(CommandLog known) throws InterruptedException {
-    try {
-      var _ = await(known.confirmLeadership());
-      return true;
-    } catch (ExecutionException | TimeoutException _) {
-      return false; // The next round retries if this node is still the leader.
-    }
+  /** Waits until all entries of earlier terms are applied, which a confirmed leadership implies. */
+  private void catchUp(CommandLog known) throws InterruptedException, ExecutionException, TimeoutException {
+    var _ = await(known.confirmLeadership());
   }
 
   /**
@@ -356,9 +364,9 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     }
   }
 
-  /** True when the outcome is known and more may be done now. */
+  /** Returns whether the expiry was accepted, and throws if it was not applied in time. */
   private boolean propose(CommandLog known, long term, List<Deadlines.Overdue> overdue)
-      throws InterruptedException {
+      throws InterruptedException, ExecutionException, TimeoutException {
     ExpireLeases.Builder expire = ExpireLeases.newBuilder().setTerm(term);
     overdue.forEach(
         each ->
@@ -368,6 +376,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
       Outcome outcome = await(known.propose(command)).outcome();
       unsettled = List.of();
       deadlines.spare(overdue);
+      progress.note();
       return !outcome.hasRefusal();
     } catch (ExecutionException e) {
       boolean isNotAppended =
@@ -379,16 +388,16 @@ public final class Lessor implements AppliedListener, AutoCloseable {
       } else {
         unsettled = overdue;
       }
-      return false;
-    } catch (TimeoutException _) {
+      throw e;
+    } catch (TimeoutException e) {
       unsettled = overdue;
-      return false;
+      throw e;
     }
   }
 
   @Override
   public void close() {
-    thread.executor().shutdownNow();
+    duty.close();
     deadlines.drop();
   }
 }

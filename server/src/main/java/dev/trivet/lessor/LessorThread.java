@@ -10,16 +10,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * The thread and clock of a {@link Lessor}. A seam for simulations, where one thread runs all
+ * How a {@link Lessor} reads the time and waits. A seam for simulations, where one thread runs all
  * nodes.
  *
- * @param executor runs the rounds, one at a time; the lessor shuts it down
  * @param nanos a monotonic clock, as {@link System#nanoTime}
  * @param afterAPause runs retries after a short delay
- * @param waits how the executor's thread waits
+ * @param waits how the duty's thread waits
  */
 record LessorThread(
-    ScheduledExecutorService executor, LongSupplier nanos, Executor afterAPause, Waits waits) {
+    LongSupplier nanos, Executor afterAPause, Waits waits) {
 
   /** Waits for a result. */
   @FunctionalInterface
@@ -36,11 +35,8 @@ record LessorThread(
     }
   }
 
-  /** A thread named {@code lessor}. */
   static LessorThread real() {
     return new LessorThread(
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("lessor").daemon().factory()),
         System::nanoTime,
         CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS),
         new RealWaits());

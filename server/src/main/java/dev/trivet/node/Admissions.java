@@ -2,6 +2,11 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Failures;
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -43,7 +48,8 @@ final class Admissions implements AutoCloseable {
   private final Membership membership;
   private final CopyGuard copies;
   private final Store store;
-  private final PeriodicTask periodicTask = new PeriodicTask("admissions", ROUND, this::round);
+  private final Progress progress = new Progress();
+  private final Duty duty = Duty.named("admissions", Schedule.every(ROUND)).showing(progress).running(this::round);
 
   Admissions(CommandLog log, Membership membership, CopyGuard copies, Store store) {
     this.copies = copies;
@@ -52,13 +58,13 @@ final class Admissions implements AutoCloseable {
     this.store = store;
   }
 
-  void start() {
-    periodicTask.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    periodicTask.close();
+    duty.close();
   }
 
   /**
@@ -71,6 +77,7 @@ final class Admissions implements AutoCloseable {
         try {
           step(place);
         } catch (TrivetException | ExecutionException | TimeoutException e) {
+          Failures.escalateError(e);
           // A node that died before catching up must not block the others.
           LOG.debug(
               getMarker("Admissions.the-place-waits-for-another-round"),
@@ -121,8 +128,9 @@ final class Admissions implements AutoCloseable {
     }
   }
 
-  private static void await(CompletableFuture<?> change, Duration limit)
+  private void await(CompletableFuture<?> change, Duration limit)
       throws InterruptedException, ExecutionException, TimeoutException {
+    progress.allow(limit);
     var _ = change.get(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 

@@ -2,6 +2,9 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.log.Asker;
@@ -41,16 +44,13 @@ final class AutoCompaction implements AutoCloseable {
   private final CommandLog log;
   private final Store store;
   private final KeyRetention retention;
-  private final PeriodicTask task =
-      new PeriodicTask(
-          "auto-compaction",
-          Duration.ofSeconds(1),
-          () -> round(TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+  private final Duty duty = Duty.named("auto-compaction", Schedule.every(Duration.ofSeconds(1)))
+   .running(() -> round(TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
 
-  /** The oldest first, and none older than one period. Confined to the task's thread. */
+  /** The oldest first, and none older than one period. Confined to the duty's thread. */
   private final Deque<Sample> samples = new ArrayDeque<>();
 
-  /** The revision to compact at. Confined to the task's thread. */
+  /** The revision to compact at. Confined to the duty's thread. */
   private long dueRevision;
 
   private volatile long historyRevisions;
@@ -64,13 +64,13 @@ final class AutoCompaction implements AutoCloseable {
     this.retention = retention;
   }
 
-  void start() {
-    task.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    task.close();
+    duty.close();
   }
 
   /** Thread-safe. */

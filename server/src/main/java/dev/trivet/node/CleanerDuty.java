@@ -1,5 +1,9 @@
 package dev.trivet.node;
 
+import org.jspecify.annotations.Nullable;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.cleaner.Cleaner;
 import dev.trivet.cleaner.CleanerPolicy;
 import dev.trivet.extents.DiskSpace;
@@ -26,10 +30,18 @@ final class CleanerDuty implements AutoCloseable {
 
   private final Cleaner cleaner;
   private final ExtentStorage extents;
-  private final PeriodicTask rounds = new PeriodicTask("cleaner", POLL, this::work);
+  private final Duty duty = Duty.named("cleaner", Schedule.every(POLL)).paced(this::work);
 
   /** Held during a step, which must not outlive the store. */
   private final Semaphore stepping = new Semaphore(1);
+
+  /** The rest since the last step; null if there is none. Confined to the duty's thread. */
+  private @Nullable Rest rest;
+
+  /** How much longer than planned the cleaner has rested. Confined to the duty's thread. */
+  private long restedNanos;
+
+  private record Rest(long beganNanos, long lengthNanos) {}
 
   CleanerDuty(Store store, CommandLog log, ExtentStorage extents, DiskSpace disk) {
     this.extents = extents;
@@ -41,31 +53,42 @@ final class CleanerDuty implements AutoCloseable {
     cleaner.addMetrics(page);
   }
 
-  void start() {
-    rounds.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    rounds.close();
+    duty.close();
     stepping.acquireUninterruptibly();
     stepping.release();
   }
 
-  private void work() throws InterruptedException {
+  /** Takes one step of the cleaner, and returns the pause before the next. */
+  private Duration work() throws InterruptedException {
+    endRest();
     long began = System.nanoTime();
-    long restedNanos = 0;
-    while (step()) {
-      if (!cleaner.isUrgent()) {
-        long ended = System.nanoTime();
-        long restNanos = Math.min(REST_PER_WORK * (ended - began), MAX_REST_NANOS);
-        TimeUnit.NANOSECONDS.sleep(restNanos - restedNanos);
-        extents.giveWay();
-        // Giving way counts as rest, or the cleaner would fall behind a busy database.
-        restedNanos =
-            Math.clamp(restedNanos + System.nanoTime() - ended - restNanos, 0, MAX_REST_NANOS);
-      }
-      began = System.nanoTime();
+    if (!step()) {
+      restedNanos = 0;
+      return POLL;
+    }
+    if (cleaner.isUrgent()) {
+      return Duration.ZERO;
+    }
+    long ended = System.nanoTime();
+    long restNanos = Math.min(REST_PER_WORK * (ended - began), MAX_REST_NANOS);
+    rest = new Rest(ended, restNanos);
+    return Duration.ofNanos(Math.max(0, restNanos - restedNanos));
+  }
+
+  private void endRest() {
+    Rest last = rest;
+    rest = null;
+    if (last != null) {
+      extents.giveWay();
+      // Giving way counts as rest, or the cleaner would fall behind a busy database.
+      long surplusNanos = System.nanoTime() - last.beganNanos() - last.lengthNanos();
+      restedNanos = Math.clamp(restedNanos + surplusNanos, 0, MAX_REST_NANOS);
     }
   }
 

@@ -2,6 +2,10 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Progress;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
@@ -44,6 +48,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
   /** Compaction must not use up the margin for write-back, and two snapshots keep its old files. */
   private static final long TIDY_SPARE_BYTES = 16 << 20;
 
+  /** A compaction of the whole store is one call, which shows no progress. */
+  private static final Duration LONGEST_COMPACTION = Duration.ofHours(1);
+
   private final CommandLog log;
   private final Runnable renewSnapshot;
   private final Supplier<List<Member>> members;
@@ -51,7 +58,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private final Member self;
   private final SpaceLimits limits;
   private final DiskSpace disk;
-  private final PeriodicTask periodicTask = new PeriodicTask("space-watch", ROUND, this::round);
+  private final Progress progress = new Progress();
+  private final Duty duty = Duty.named("space-watch", Schedule.timeCritical(ROUND)).showing(progress).running(this::round);
 
   /**
    * No space is reclaimed before this monotonic time, because reclaiming loads the disk heavily.
@@ -81,13 +89,13 @@ final class DiskSpaceMonitor implements AutoCloseable {
     this.limits = limits;
   }
 
-  void start() {
-    periodicTask.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    periodicTask.close();
+    duty.close();
   }
 
   void round() throws InterruptedException, ExecutionException, TimeoutException {
@@ -131,6 +139,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     keepsUntil = now + SNAPSHOT_AGE.toNanos();
     // Changes nothing, but a snapshot is written only after a new entry.
     propose(self.id(), false);
+    progress.allow(LONGEST_COMPACTION);
     try {
       store.reclaim(TIDY_SPARE_BYTES);
     } finally {
@@ -181,6 +190,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     if (began - restsUntil < 0 || limits.hasRoom(store.size().live(), store.usableBytes())) {
       return;
     }
+    progress.allow(LONGEST_COMPACTION);
     try {
       store.reclaim();
     } finally {

@@ -2,6 +2,11 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.HolderService;
@@ -25,8 +30,6 @@ import org.slf4j.LoggerFactory;
 
 /** Wires a node's part in the replicated journal, and runs its periodic work. */
 public final class JournalDuties implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(JournalDuties.class);
-
   /** How late the leader may notice a seal. */
   private static final Duration ROUND = Duration.ofMillis(100);
 
@@ -36,7 +39,8 @@ public final class JournalDuties implements AutoCloseable {
   private final JournalHolder holder;
   private final HolderService service;
   private final JournalRecovery recovery;
-  private final PeriodicTask periodicTask = new PeriodicTask("journals", ROUND, this::round);
+  private final Duty duty = Duty.named("journals", Schedule.timeCritical(ROUND))
+.logging(DutyEvents.failingAs(getMarker("JournalDuties.repair-failed"))).running(this::round);
 
   /** The form of 0.3.0. An entry that names a new extent waits for a leader that can check it. */
   @Deprecated
@@ -65,16 +69,32 @@ public final class JournalDuties implements AutoCloseable {
   }
 
   public void start() {
-    periodicTask.start();
+    start(DutyRunner.standalone());
   }
 
-  private void round() {
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
+  }
+
+  private void round() throws IOException {
     if (replica.leadership().isSelf() && !applied.get().unclosed().isEmpty()) {
       recovery.round(replica.clock().millis(), replica.voters(), replica.featureLevel());
     }
-    if (!segments.isIntact()) {
-      repair();
+    try {
+      if (!segments.isIntact()) {
+        // Does not wait for the first request, whose journal would count as damaged too.
+        service.catchUp();
+      }
+    } catch (IOException e) {
+      // A disk that is full may need the trim first.
+      tidy();
+      throw e;
     }
+    tidy();
+  }
+
+  private void tidy() {
     holder.trim();
     if (segments.manifest().getDamagedEpoch() != 0) {
       sealDamaged();
@@ -96,15 +116,6 @@ public final class JournalDuties implements AutoCloseable {
     }
   }
 
-  /** Does not wait for the first request, whose journal would count as damaged too. */
-  private void repair() {
-    try {
-      service.catchUp();
-    } catch (IOException e) {
-      LOG.debug(
-          getMarker("JournalDuties.repair-failed"), "failed to repair the journal segments", e);
-    }
-  }
 
   void addMetrics(MetricsPage page) {
     page.counter(
@@ -123,7 +134,7 @@ public final class JournalDuties implements AutoCloseable {
 
   @Override
   public void close() {
-    periodicTask.close();
+    duty.close();
     recovery.close();
   }
 }

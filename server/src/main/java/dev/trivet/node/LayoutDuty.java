@@ -2,6 +2,10 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Failures;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import com.google.protobuf.TextFormat;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.layout.Coordinator;
@@ -54,9 +58,9 @@ final class LayoutDuty implements AutoCloseable {
   private final Store store;
   private final MemberReports reports;
   private final SizeCache sizes;
-  private final PeriodicTask task = new PeriodicTask("layout", ROUND, this::round);
+  private final Duty duty = Duty.named("layout", Schedule.every(ROUND)).running(this::round);
 
-  // Confined to the task's thread.
+  // Confined to the duty's thread.
   private long term;
   private Coordinator coordinator = new Coordinator(FENCE_GRACE);
   private @Nullable Layout cached;
@@ -70,13 +74,13 @@ final class LayoutDuty implements AutoCloseable {
     this.sizes = new SizeCache(store, System::nanoTime);
   }
 
-  void start() {
-    task.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    task.close();
+    duty.close();
   }
 
   private void round() throws InterruptedException, ExecutionException, TimeoutException {
@@ -180,6 +184,7 @@ final class LayoutDuty implements AutoCloseable {
                     change.name()))
         .exceptionallyCompose(
             failure -> {
+              Failures.escalateError(failure);
               LOG.info(
                   getMarker("LayoutDuty.voter-change-failed"),
                   "voters: {} {} failed and will be retried: {}",

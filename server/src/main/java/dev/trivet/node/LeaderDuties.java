@@ -2,6 +2,10 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
+import java.util.List;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DropGarbage;
@@ -41,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * term, identically on all nodes. A lost proposal is retried in the next round, and a duplicate has
  * no effect.
  *
- * <p>Runs on its own thread, with at most one proposal of each kind in flight.
+ * <p>These are two duties, so that a failing scan of objects cannot keep sessions from expiring.
+ * Each has at most one proposal in flight.
  */
 final class LeaderDuties implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
@@ -71,7 +76,9 @@ final class LeaderDuties implements AutoCloseable {
   private final SteadyClock clock;
   private final String self;
   private final LifecycleScan lifecycle = new LifecycleScan();
-  private final PeriodicTask periodicTask = new PeriodicTask("leader-duties", ROUND, this::round);
+  private final List<Duty> duties = List.of(
+   Duty.named("session-expiry", Schedule.timeCritical(ROUND)).running(this::expire),
+   Duty.named("object-lifecycle", Schedule.every(ROUND)).running(this::maintainObjects));
 
   LeaderDuties(CommandLog log, Store store, SteadyClock clock, String self) {
     this.log = log;
@@ -80,29 +87,25 @@ final class LeaderDuties implements AutoCloseable {
     this.self = self;
   }
 
-  void start() {
-    periodicTask.start();
+  void start(DutyRunner runner) {
+    duties.forEach(runner::start);
   }
 
   @Override
   public void close() {
-    periodicTask.close();
+    duties.forEach(Duty::close);
   }
 
   /** Leadership may be lost at any moment. The next leader's round does the remaining work. */
-  private void round() throws InterruptedException, ExecutionException, TimeoutException {
+  private void expire() throws InterruptedException, ExecutionException, TimeoutException {
     Leadership leadership = log.leadership();
-    if (leadership.isSelf()) {
-      work(leadership.term());
+    if (!leadership.isSelf()) {
+      return;
     }
-  }
-
-  private void work(long term) throws InterruptedException, ExecutionException, TimeoutException {
+    long term = leadership.term();
     boolean hasTaken;
     boolean isAnyDue;
-    boolean hasOldGarbage;
     long logTime;
-    MaintainObjects objectWork;
     long now = clock.millis();
     try (ReadView view = store.view()) {
       hasTaken = Counter.LEADERSHIP_TERM.in(view) == term;
@@ -112,10 +115,6 @@ final class LeaderDuties implements AutoCloseable {
               || RestoreCleanup.anyDueBy(view, now)
               || hasBacklog(view);
       logTime = Counter.LOG_TIME.in(view);
-      hasOldGarbage =
-          isFirstGarbageOlderThan(
-              view, Math.min(now - GARBAGE_KEPT_MILLIS, BackupRuns.heldSinceMillis(view)));
-      objectWork = StandbyState.isActive(view) ? null : lifecycle.step(view, now);
     }
     clock.catchUp(logTime);
     if (!hasTaken) {
@@ -125,9 +124,7 @@ final class LeaderDuties implements AutoCloseable {
               .build());
       LOG.info(
           getMarker("LeaderDuties.took-leadership-in-term"), "took leadership in term {}", term);
-      return;
-    }
-    if (isAnyDue) {
+    } else if (isAnyDue) {
       long began = System.nanoTime();
       do {
         propose(
@@ -135,6 +132,25 @@ final class LeaderDuties implements AutoCloseable {
                 .setExpireDue(ExpireDue.newBuilder().setLimit(EXPIRE_LIMIT))
                 .build());
       } while (System.nanoTime() - began < BACKLOG_WORK.toNanos() && hasBacklog());
+    }
+  }
+
+  private void maintainObjects() throws InterruptedException, ExecutionException, TimeoutException {
+    Leadership leadership = log.leadership();
+    if (!leadership.isSelf()) {
+      return;
+    }
+    boolean hasOldGarbage;
+    MaintainObjects objectWork;
+    long now = clock.millis();
+    try (ReadView view = store.view()) {
+      if (Counter.LEADERSHIP_TERM.in(view) != leadership.term()) {
+        return;
+      }
+      hasOldGarbage =
+          isFirstGarbageOlderThan(
+              view, Math.min(now - GARBAGE_KEPT_MILLIS, BackupRuns.heldSinceMillis(view)));
+      objectWork = StandbyState.isActive(view) ? null : lifecycle.step(view, now);
     }
     if (objectWork != null) {
       propose(Command.newBuilder().setMaintainObjects(objectWork).build());
@@ -148,6 +164,7 @@ final class LeaderDuties implements AutoCloseable {
       propose(Command.newBuilder().setDropGarbage(drop).build());
     }
   }
+
 
   private boolean hasBacklog() {
     try (ReadView view = store.view()) {

@@ -1,5 +1,9 @@
 package dev.trivet.node;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.extents.moves.PartitionMoves;
 import dev.trivet.extents.placement.Placement;
 import java.time.Duration;
@@ -13,24 +17,29 @@ public final class MoveDuties implements AutoCloseable {
   private static final Duration ROUND = Duration.ofSeconds(1);
 
   private final Placement placement;
-  private final List<PeriodicTask> tasks;
+  private final List<Duty> duties;
 
   public MoveDuties(Placement placement, PartitionMoves moves) {
     this.placement = placement;
-    this.tasks =
+    this.duties =
         List.of(
-            new PeriodicTask("placement", ROUND, placement::refresh),
-            new PeriodicTask("partition-filler", ROUND, moves::fill),
-            new PeriodicTask("stray-sweeper", ROUND, moves::sweep));
+            Duty.named("placement", Schedule.every(ROUND)).running(placement::refresh),
+Duty.named("partition-filler", Schedule.every(ROUND)).showing(moves.fillProgress()).running(moves::fill),
+Duty.named("stray-sweeper", Schedule.every(ROUND)).showing(moves.sweepProgress()).running(moves::sweep));
   }
 
   public void start() {
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
     placement.refresh();
-    tasks.forEach(PeriodicTask::start);
+    duties.forEach(runner::start);
   }
 
   @Override
   public void close() {
-    tasks.forEach(PeriodicTask::close);
+    duties.forEach(Duty::close);
   }
 }

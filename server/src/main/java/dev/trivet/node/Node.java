@@ -2,6 +2,9 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.metrics.MetricSource;
+import java.util.function.Function;
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.MemberReports;
@@ -67,7 +70,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One running node. Its layers are constructed from the bottom up and closed from the top down.
  *
- * <p>Created only by {@link #start}, and closed once.
+ * <p>Created only by {@link #start}. After an {@link Error} in one of its duties, it closes itself.
  */
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -106,6 +109,18 @@ public final class Node implements AutoCloseable {
   public static Node start(
       NodeOptions options, @Nullable String rootPassword, Consumer<Throwable> onFatal)
       throws IOException, InterruptedException {
+    return start(options, rootPassword, onFatal, DutyRunner::new);
+  }
+
+  /**
+   * @param runners creates the node's runner from its handler of fatal errors
+   */
+  static Node start(NodeOptions options, @Nullable String rootPassword, Consumer<Throwable> fatalHandler, Function<Consumer<Throwable>, DutyRunner> runners)
+      throws IOException, InterruptedException {
+    CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+    Consumer<Throwable> onFatal = fatalHandler.andThen(fatal::complete);
+    CompletableFuture<Throwable> crash = new CompletableFuture<>();
+    DutyRunner runner = runners.apply(onFatal.andThen(crash::complete));
     Closer closer = new Closer();
     try {
       DataDirectory folder = closer.add(DataDirectory.open(options.data()));
@@ -115,8 +130,11 @@ public final class Node implements AutoCloseable {
         StagedParts.settle(folder.path(), identity.clusterId());
         DataParts.requireAll(folder.path());
       }
-      CommandLog log = build(options, rootPassword, folder.path(), identity, closer, onFatal);
-      return new Node(closer, log, identity.self());
+      NodeContext context = closer.add(new NodeContext(folder.path(), identity, options.trust(), runner, onFatal));
+      Node node = new Node(closer, build(context, options, rootPassword, fatal), identity.self());
+      // On another thread, because closing waits for the duties.
+      var _ = crash.thenRunAsync(node::close, Thread.ofPlatform().name("node-end").daemon()::start);
+      return node;
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       closer.close();
       throw e;
@@ -134,244 +152,43 @@ public final class Node implements AutoCloseable {
             options, new Bootstrap(options.trust(), file, known, options.initial(), random));
   }
 
-  private static CommandLog build(
-      NodeOptions options,
-      @Nullable String rootPassword,
-      Path folder,
-      Identity identity,
-      Closer closer,
-      Consumer<Throwable> fatalHandler)
+  private static CommandLog build(NodeContext node, NodeOptions options, @Nullable String rootPassword, CompletableFuture<Throwable> fatal)
       throws IOException, InterruptedException {
-    CompletableFuture<Throwable> fatal = new CompletableFuture<>();
-    Consumer<Throwable> onFatal = fatalHandler.andThen(fatal::complete);
-    Generations generations =
-        Generations.open(folder, identity.clusterId(), identity.self(), onFatal);
-    StoreOptions storeOptions = StoreOptions.forHeap(Runtime.getRuntime().maxMemory());
-    // A store failure is fatal: other nodes have these rows, and a stopped node is better than one
-    // that fails some reads.
-    Store store = closer.add(Store.open(folder.resolve(DataParts.STORE), storeOptions, onFatal));
-    DiskSpace disk = DiskSpace.of(folder, options.space().reserveBytes());
-    LocalExtents localExtents =
-        closer.add(LocalExtents.open(folder.resolve(DataParts.EXTENTS), disk));
-    StateMachine state = new StateMachine(store, localExtents.ofMember(identity.self().name()));
-    PeerChannels channels =
-        closer.add(
-            new PeerChannels(
-                options.trust(), identity.clusterId(), identity.self(), identity.founders()));
-    StoreEvents events = new StoreEvents(store);
-    WatchHub hub = closer.add(new WatchHub(events));
-    Lessor lessor = closer.add(new Lessor(store, channels));
-    Placement placement = new Placement(store, channels, disk::room);
-    MissingFetcher fetcher = closer.add(new MissingFetcher(localExtents, placement));
-    CommitDetector commits = new CommitDetector(localExtents.priority());
-    PendingJoins pendingJoins = new PendingJoins();
-    Replica replica =
-        closer.add(
-            Replica.start(
-                new ReplicaConfig(
-                    folder,
-                    identity.self(),
-                    identity.clusterId(),
-                    identity.founders(),
-                    ELECTION_MIN,
-                    ELECTION_MAX,
-                    options.bindHost(),
-                    options.trust(),
-                    identity.initialFeatureLevel(),
-                    new GenerationGuard(generations)),
-                state,
-                channels,
-                pendingJoins,
-                new ReplicaObservers(
-                    List.of(hub, lessor, fetcher, commits), channels::update, onFatal)));
-    localExtents.follow(replica::featureLevel);
-    QuorumExtents extents =
-        new QuorumExtents(
-            localExtents,
-            placement,
-            fetcher::isReconciled,
-            InstantSource.system(),
-            new SecureRandom());
-    Scrubber scrubber =
-        closer.add(
-            new Scrubber(
-                localExtents, fetcher::isReconciled, InstantSource.system(), new SecureRandom()));
-    LocalScrub scrub =
-        closer.add(
-            new LocalScrub(
-                store,
-                extents,
-                scrubber,
-                folder.resolve(DataParts.SCRUB),
-                () -> new LeaderWait().read(replica::readBarrier)));
-    GenerationExchange exchange =
-        closer.add(new GenerationExchange(generations, channels, replica, replica::featureLevel));
-    BootstrapService joinCalls =
-        new BootstrapService(
-            () -> identity,
-            replica::members,
-            replica::admitting,
-            pendingJoins::introduced,
-            replica::featureLevel);
-    NodeReportService report =
-        new NodeReportService(
-            replica,
-            extents,
-            disk,
-            options.isPeerPortOpen(),
-            () -> new NodeReportService.Damage(fetcher.lostCount(), scrub.lastReport()));
-    SegmentFiles segments =
-        closer.add(
-            SegmentFiles.open(folder, identity.self().id(), () -> !disk.usage().isNearlyFull()));
-    JournalDuties journals =
-        closer.add(new JournalDuties(replica, store, channels, segments, extents));
-    RecentActivity recent = new RecentActivity(identity.self().name(), InstantSource.system());
-    if (options.isPeerPortOpen()) {
-      LOG.warn(
-          getMarker("Node.the-peer-ports-listen-beyond-loopback-without-authentication"),
-          "the peer ports listen beyond loopback without authentication: anyone who reaches them"
-              + " has full access. Set --secret, or --peer-cert, --peer-key and --peer-ca");
-    }
-    ExtentService extentService = new ExtentService(localExtents);
-    closer.add(
-        PeerServer.start(
-            options.bind(options.addresses().peer()),
-            options.trust(),
-            identity.clusterId(),
-            identity.self(),
-            List.of(
-                replica.peerService(),
-                lessor.peerService(),
-                journals.service(),
-                extentService,
-                scrub,
-                recent,
-                report),
-            List.of(joinCalls, exchange),
-            new PeerServer.Framed(extentService::newConnection, PortCredentials::ofPeerPort)));
-    exchange.start();
-    LeaderDuties duties =
-        closer.add(new LeaderDuties(replica, store, replica.clock(), identity.self().name()));
-    duties.start();
-    journals.start();
-    closer.add(RootPasswordReset.task(folder, replica, store)).start();
-    CopyGuard copies =
-        CopyGuard.batched(replica, replica, store, channels, localExtents::presentAmong);
-    closer.add(new Admissions(replica, replica, copies, store)).start();
-    closer
-        .add(
-            new LayoutDuty(
-                replica, replica, store, new MemberReports(channels, identity.self(), report)))
-        .start();
-    closer
-        .add(
-            new DiskSpaceMonitor(
-                replica,
-                replica::renewSnapshot,
-                replica::members,
-                store,
-                identity.self(),
-                options.space(),
-                disk))
-        .start();
-    Sweeper sweeper =
-        closer.add(new Sweeper(localExtents, placement, replica, InstantSource.system()));
-    closer
-        .add(new Joining(options.trust(), identity.self(), options.initial(), replica::members))
-        .start();
-    hub.start(onFatal);
-    lessor.start(replica);
-    fetcher.start();
-    sweeper.start();
-    scrubber.start();
-    PartitionMoves moves = new PartitionMoves(localExtents, placement, replica, System::nanoTime);
-    closer.add(new MoveDuties(placement, moves)).start();
-    report.add(fields -> fields.setMoveError(moves.stallError()));
-    AutoCompaction compaction =
-        closer.add(new AutoCompaction(replica, store, options.keyRetention()));
-    report.add(compaction::addTo);
-    compaction.start();
-    CleanerDuty cleaner = closer.add(new CleanerDuty(store, replica, extents, disk));
-    cleaner.start();
-    ClientApi api =
-        closer.add(
-            ClientApi.open(
-                new ClientApi.Floors(
-                    replica,
-                    replica,
-                    store,
-                    state::access,
-                    state::isFull,
-                    replica::featureLevel,
-                    events,
-                    hub,
-                    lessor,
-                    extents,
-                    channels,
-                    report,
-                    recent,
-                    identity.clusterId(),
-                    identity.self(),
-                    options.tls().schemes(),
-                    options.s3() == null ? 0 : options.s3().port(),
-                    options.limits(),
-                    options.space().quotaBytes(),
-                    options.tokens(),
-                    options.accessKeySecret(),
-                    replica.clock(),
-                    InstantSource.system())));
-    api.monitoring().add(new NodeMetrics(replica, fetcher, scrub, options.tls()));
-    api.monitoring().add(scrubber::addMetrics);
-    api.monitoring().add(cleaner::addMetrics);
-    api.monitoring().add(moves::addMetrics);
-    api.monitoring().add(journals::addMetrics);
-    api.frames()
-        .register(Frames.JOURNAL_APPEND, commits.around(new JournalAppends(journals.service())));
-    api.monitoring().limitNames(options.metricNameLimit());
-    api.monitoring().reportSettings(NodeSettings.of(options));
+    Path folder = node.folder();
+    Identity identity = node.identity();
+    Generations generations = Generations.open(folder, identity.clusterId(), node.self(), node.onFatal());
+    StorageLayer storage = StorageLayer.open(node, StoreOptions.forHeap(Runtime.getRuntime().maxMemory()), DiskSpace.of(folder, options.space().reserveBytes()));
+    CommitDetector commits = new CommitDetector(storage.localExtents().priority());
+    ReplicationLayer replication = ReplicationLayer.start(node, storage, replicaConfig(node, options, generations), List.of(commits));
+    Replica replica = replication.replica();
+    DataLayer data = DataLayer.open(node, storage, replica, storage.fetcher()::isReconciled);
+    GenerationExchange exchange = node.own(new GenerationExchange(generations, storage.channels(), replica, replica::featureLevel));
+    PeerLayer peers = PeerLayer.start(node, options, storage, replication, data, List.of(joinService(identity, replication), exchange));
+    exchange.start(node.runner());
+    List<MetricSource> metrics = Upkeep.start(node, options, peers);
+    ApiLayer clients = ApiLayer.open(node, options, peers, ClientApi.WATCH_IDLE, commits::around);
+    metrics.forEach(clients.api().monitoring()::add);
     if (!identity.isComplete()) {
       DataParts.sync(folder);
       new IdentityFile(folder).write(identity.complete());
     }
     if (rootPassword != null) {
-      new AuthBootstrap(replica, state::access).await(options, rootPassword, fatal);
+      new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
-    closer
-        .add(
-            new ClientPort(
-                options.bind(options.addresses().client()),
-                options.tls().client(),
-                api.console()
-                    .addTo(
-                        api.served()
-                            .with(
-                                new ScrubService(
-                                    scrub,
-                                    channels,
-                                    placement::absentHolders,
-                                    placement::isReplaced)))
-                    .to(options.origins())))
-        .start();
-    S3Options s3 = options.s3();
-    if (s3 != null) {
-      Path spool = folder.resolve(DataParts.SPOOL);
-      closer
-          .add(
-              new S3Port(
-                  api.objects(),
-                  api.accessKeys(),
-                  s3.domains(),
-                  options.tls().client(),
-                  spool,
-                  api.monitoring()))
-          .start(options.bind(s3.address()));
-    }
-    LOG.info(
-        getMarker("Node.serves-at"),
-        "{} serves at {}",
-        identity.self().name(),
-        identity.self().clientAddress());
+    clients.serve();
+    LOG.info(getMarker("Node.serves-at"), "{} serves at {}", node.self().name(), node.self().clientAddress());
     return replica;
+  }
+
+  private static ReplicaConfig replicaConfig(NodeContext node, NodeOptions options, Generations generations) {
+    Identity identity = node.identity();
+    return new ReplicaConfig(node.folder(), identity.self(), identity.clusterId(), identity.founders(), ELECTION_MIN, ELECTION_MAX,
+        options.bindHost(), node.trust(), identity.initialFeatureLevel(), new GenerationGuard(generations));
+  }
+
+  private static BootstrapService joinService(Identity identity, ReplicationLayer replication) {
+    Replica replica = replication.replica();
+    return new BootstrapService(() -> identity, replica::members, replica::admitting, replication.pendingJoins()::introduced, replica::featureLevel);
   }
 
   /**

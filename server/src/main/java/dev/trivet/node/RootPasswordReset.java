@@ -2,6 +2,8 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.Duty;
 import dev.trivet.api.auth.Passwords;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -66,9 +68,8 @@ public final class RootPasswordReset {
   }
 
   /** The node's side, which is not started yet. */
-  static PeriodicTask task(Path directory, CommandLog log, Store store) {
-    return new PeriodicTask(
-        "password-reset", POLL, new RootPasswordReset(directory, log, store)::serve);
+  static Duty duty(Path directory, CommandLog log, Store store) {
+    return Duty.named("password-reset", Schedule.every(POLL)).running(new RootPasswordReset(directory, log, store)::serve);
   }
 
   /**

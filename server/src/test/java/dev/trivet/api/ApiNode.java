@@ -1,5 +1,20 @@
 package dev.trivet.api;
 
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.node.internal.KeyRetention;
+import dev.trivet.api.port.http.CrossOrigin;
+import java.util.function.UnaryOperator;
+import dev.trivet.node.bootstrap.InitialMember;
+import dev.trivet.node.bootstrap.Identity;
+import dev.trivet.node.SpaceLimits;
+import dev.trivet.node.NodeTls;
+import dev.trivet.node.NodeOptions;
+import dev.trivet.node.ApiLayer;
+import dev.trivet.node.PeerLayer;
+import dev.trivet.node.DataLayer;
+import dev.trivet.node.ReplicationLayer;
+import dev.trivet.node.StorageLayer;
+import dev.trivet.node.NodeContext;
 import com.google.protobuf.ByteString;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.auth.AuthInterceptor;
@@ -49,7 +64,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One node of the test cluster: all layers up to the client port, wired as in a real node. */
+/** One node of the test cluster: the layers of a real node, without the duties of its upkeep. */
 public final class ApiNode implements AutoCloseable {
   static final String CLUSTER = "00000000000000c1";
 
@@ -66,7 +81,6 @@ public final class ApiNode implements AutoCloseable {
   public final Store store;
   public final StateMachine state;
   public final AuthInterceptor guard;
-  private final Authentication users;
   public final ManagedChannel channel;
   public final ExtentStorage extents;
   public final WatchHub hub;
@@ -74,106 +88,41 @@ public final class ApiNode implements AutoCloseable {
   final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
   public final LocalExtents local;
   public final ExtentService extentService;
-  private final PeerChannels channels;
-  private final PeerServer peerServer;
-  private final SegmentFiles segments;
-  private final JournalDuties journals;
+  private final NodeContext node;
   private final ClientApi api;
-  private final ClientPort port;
 
   ApiNode(Path directory, Member self, List<Member> voters, TokenKind tokens, int featureLevel)
       throws IOException {
     this.self = self;
-    store = Store.open(directory.resolve("store"), StoreOptions.DEFAULT);
-    channels = new PeerChannels(PeerTrust.NONE, CLUSTER, self, voters);
+    Identity identity = new Identity(self, CLUSTER, voters, true, featureLevel);
+    NodeOptions options = options(directory, self, tokens);
+    DutyRunner runner = new DutyRunner(fatal::add);
+    node = new NodeContext(directory, identity, PeerTrust.NONE, runner, fatal::add);
     DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(DISK_BYTES, freeBytes.get(), 0));
-    local = LocalExtents.open(directory.resolve("extents"), disk);
-    extents =
-        new QuorumExtents(
-            local, store, channels, () -> true, InstantSource.system(), new SecureRandom());
-    StoreEvents events = new StoreEvents(store);
-    state = new StateMachine(store, local);
-    hub = new WatchHub(events);
-    lessor = new Lessor(store, channels);
-    replica =
-        Replica.start(
-            new ReplicaConfig(
-                directory,
-                self,
-                CLUSTER,
-                voters,
-                Duration.ofMillis(900),
-                Duration.ofMillis(1500),
-                "",
-                PeerTrust.NONE,
-                featureLevel),
-            state,
-            List.of(hub, lessor),
-            channels,
-            fatal::add);
-    NodeReportService report = new NodeReportService(replica, extents, disk, false);
-    RecentActivity recent = new RecentActivity(self.name(), InstantSource.system());
-    local.follow(replica::featureLevel);
-    segments = SegmentFiles.open(directory, self.id(), () -> !disk.usage().isNearlyFull());
-    journals = new JournalDuties(replica, store, channels, segments, extents);
-    extentService = new ExtentService(local);
-    peerServer =
-        PeerServer.start(
-            address(self.peerAddress()),
-            PeerTrust.NONE,
-            CLUSTER,
-            self,
-            List.of(
-                replica.peerService(),
-                lessor.peerService(),
-                journals.service(),
-                extentService,
-                recent,
-                report),
-            List.of(),
-            new PeerServer.Framed(extentService::newConnection, PortCredentials::ofPeerPort));
-    hub.start(
-        failure -> {
-          throw new AssertionError(failure);
-        });
-    lessor.start(replica);
-    api =
-        ClientApi.open(
-            new ClientApi.Floors(
-                replica,
-                replica,
-                store,
-                state::access,
-                state::isFull,
-                replica::featureLevel,
-                events,
-                hub,
-                lessor,
-                extents,
-                channels,
-                report,
-                recent,
-                CLUSTER,
-                self,
-                Schemes.CLEAR,
-                0,
-                RequestLimits.DEFAULT,
-                0,
-                tokens,
-                ClusterSecret.NONE,
-                replica.clock(),
-                InstantSource.system()),
-            WATCH_IDLE);
-    users =
-        new Authentication(
-            tokens, state::access, replica, store, replica.clock(), InstantSource.system());
-    guard = users.guard();
-    api.frames().register(Frames.JOURNAL_APPEND, new JournalAppends(journals.service()));
-    journals.start();
-    port = new ClientPort(address(self.clientAddress()), api.served());
-    port.start();
+    StorageLayer storage = StorageLayer.open(node, StoreOptions.DEFAULT, disk);
+    ReplicaConfig config = new ReplicaConfig(directory, self, CLUSTER, voters, Duration.ofMillis(900), Duration.ofMillis(1500), "", PeerTrust.NONE, featureLevel);
+    ReplicationLayer replication = ReplicationLayer.start(node, storage, config, List.of());
+    replica = replication.replica();
+    DataLayer data = DataLayer.open(node, storage, replica, () -> true);
+    PeerLayer peers = PeerLayer.start(node, options, storage, replication, data, List.of());
+    ApiLayer clients = ApiLayer.open(node, options, peers, WATCH_IDLE, UnaryOperator.identity());
+    clients.serve();
+    api = clients.api();
+    store = storage.store();
+    state = storage.state();
+    local = storage.localExtents();
+    hub = replication.hub();
+    lessor = replication.lessor();
+    extents = data.extents();
+    extentService = data.extentService();
+    guard = node.own(new Authentication(tokens, state::access, replica, store, replica.clock(), InstantSource.system())).guard();
     channel =
         NettyChannelBuilder.forTarget("dns:///" + self.clientAddress()).usePlaintext().build();
+  }
+
+  private static NodeOptions options(Path directory, Member self, TokenKind tokens) {
+    return new NodeOptions(self.name(), directory, new InitialMember.Addresses(self.raftAddress(), self.peerAddress(), self.clientAddress()),
+       "127.0.0.1", ClusterSecret.NONE, List.of(), RequestLimits.DEFAULT, SpaceLimits.DEFAULT, NodeTls.NONE, tokens, null, CrossOrigin.ANY, null, ClusterSecret.NONE, new KeyRetention.All());
   }
 
   /** An S3 port for this node, which the caller starts and closes. */
@@ -205,25 +154,10 @@ public final class ApiNode implements AutoCloseable {
     return hub.watchCount();
   }
 
-  private static InetSocketAddress address(String hostAndPort) {
-    int number = Integer.parseInt(hostAndPort.substring(hostAndPort.indexOf(':') + 1));
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), number);
-  }
 
   @Override
   public void close() throws IOException {
     channel.shutdownNow();
-    port.close();
-    api.close();
-    users.close();
-    hub.close();
-    lessor.close();
-    peerServer.close();
-    journals.close();
-    segments.close();
-    replica.close();
-    channels.close();
-    local.close();
-    store.close();
+    node.close();
   }
 }

@@ -1,5 +1,9 @@
 package dev.trivet.extents;
 
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.node.bootstrap.Identity;
+import dev.trivet.node.StorageLayer;
+import dev.trivet.node.NodeContext;
 import dev.trivet.api.port.grpc.PortCredentials;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
@@ -45,21 +49,23 @@ final class ExtentNode implements AutoCloseable {
   final MissingFetcher fetcher;
 
   private final Path folder;
+  private final NodeContext node;
   private final PeerServer server;
 
   ExtentNode(Path folder, Member self, List<Member> members, PeerTrust trust) throws IOException {
     this.folder = folder;
-    store = Store.open(folder.resolve("store"), StoreOptions.DEFAULT);
-    local =
-        LocalExtents.open(
-            folder.resolve("extents"),
-            new DiskSpace(() -> new DiskSpace.Usage(1L << 40, freeBytes.get(), 0)));
+    Identity identity = new Identity(self, CLUSTER, members, true);
+    node = new NodeContext(folder, identity, trust, DutyRunner.standalone(), _ -> {});
+    DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(1L << 40, freeBytes.get(), 0));
+    StorageLayer storage = StorageLayer.open(node, StoreOptions.DEFAULT, disk);
+    store = storage.store();
+    local = storage.localExtents();
+    state = storage.state();
+    channels = storage.channels();
+    placement = storage.placement();
+    fetcher = storage.fetcher();
     local.follow(() -> FeatureLevel.HIGHEST);
     service = new ExtentService(local);
-    state = new StateMachine(store, local.ofMember(self.name()));
-    channels = new PeerChannels(trust, CLUSTER, self, members);
-    placement = new Placement(store, channels, local.space()::room);
-    fetcher = new MissingFetcher(local, placement);
     extents =
         new QuorumExtents(
             local, placement, fetcher::isReconciled, InstantSource.system(), new SecureRandom());
@@ -104,9 +110,7 @@ final class ExtentNode implements AutoCloseable {
   public void close() {
     fetcher.close();
     server.close();
-    channels.close();
-    local.close();
     store.flush();
-    store.close();
+    node.close();
   }
 }

@@ -1,5 +1,9 @@
 package dev.trivet.lessor;
 
+import dev.trivet.duties.Duty;
+import dev.trivet.store.StoreException;
+import dev.trivet.errors.TrivetException;
+import java.util.concurrent.TimeUnit;
 import dev.trivet.peer.Member;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.CommandLog;
@@ -50,6 +54,7 @@ public final class SimulatedLessor {
   }
 
   private final Lessor lessor;
+  private final ScheduledExecutorService executor;
 
   public SimulatedLessor(
       Store store,
@@ -59,12 +64,13 @@ public final class SimulatedLessor {
       LongSupplier nanos,
       Executor afterAPause,
       Waits waits) {
+    this.executor = executor;
     this.lessor =
         new Lessor(
             store,
             self.id(),
             new OverCalls(calls),
-            new LessorThread(executor, nanos, afterAPause, new OverWaits(waits)));
+            new LessorThread(nanos, afterAPause, new OverWaits(waits)));
   }
 
   public AppliedListener listener() {
@@ -72,7 +78,21 @@ public final class SimulatedLessor {
   }
 
   public void start(CommandLog log) {
-    lessor.start(log);
+    Duty duty = lessor.follow(log);
+    long millis = duty.schedule().interval().toMillis();
+    var _ = executor.scheduleWithFixedDelay(() -> step(duty), millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private static void step(Duty duty) {
+    try {
+      var _ = duty.step();
+    } catch (ExecutionException | TimeoutException | TrivetException | StoreException _) {
+      // The simulated faults cause these, and the next step retries.
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } catch (Exception e) {
+      throw new IllegalStateException("a step of the lessor failed", e);
+    }
   }
 
   public CompletableFuture<Long> renew(long id) {

@@ -309,6 +309,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .setHasAutoCompaction(answer.getHasAutoCompaction())
             .setKeyHistoryRevisions(answer.getKeyHistoryRevisions())
             .setKeyHistoryBytes(answer.getKeyHistoryBytes())
+            .addAllDuties(answer.getDutiesList())
             .setAppliedIndex(answer.getAppliedIndex())
             .setMissingExtents(answer.getMissingExtents())
             .setVersion(answer.getVersion())

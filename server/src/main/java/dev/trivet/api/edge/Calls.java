@@ -1,5 +1,7 @@
 package dev.trivet.api.edge;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Outcome;
@@ -27,7 +29,7 @@ public final class Calls {
    */
   public static final Executor ASIDE = work -> Thread.ofVirtual().name("aside").start(work);
 
-  private static final TimeLimit LIMIT = TimeLimit.start(LONGEST_WAIT);
+  private static final TimeLimit LIMIT = new TimeLimit(LONGEST_WAIT);
 
   private Calls() {}
 
@@ -122,6 +124,12 @@ public final class Calls {
     }
     observer.onNext(answer);
     observer.onCompleted();
+  }
+
+  /** Starts the duty that makes {@link #limited} cheap, and returns what ends it. */
+  @Internal
+  public static Runnable startTimeouts(DutyRunner runner) {
+    return LIMIT.start(runner);
   }
 
   /** Fails the future with a {@link TimeoutException} when {@link #LONGEST_WAIT} is over. */

@@ -2,6 +2,11 @@ package dev.trivet.api.etcd;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
@@ -22,14 +27,13 @@ import org.slf4j.LoggerFactory;
 /**
  * etcd's Watch service.
  *
- * <p>Owns the thread {@code watch-ticks}, which sends progress notifications and ends the streams
+ * <p>Owns the duty {@code watch-ticks}, which sends progress notifications and ends the streams
  * of all services as {@link LeaderRequirement} demands.
  *
  * <p>Source: etcd API reference, service Watch.
  */
 public final class WatchService extends WatchGrpc.WatchImplBase implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WatchService.class);
-  private static final long TICK_MILLIS = 100;
+  private static final Duration TICK = Duration.ofMillis(100);
 
   /**
    * A stream accepts events until this many bytes are buffered. With gRPC's default of 32 KiB, one
@@ -44,12 +48,13 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   private final Duration idle;
   private final AuthInterceptor authInterceptor;
   private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
-  private final ScheduledExecutorService ticks =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("watch-ticks").daemon().factory());
+  private final Duty duty =
+      Duty.named("watch-ticks", Schedule.timeCritical(TICK))
+          .logging(DutyEvents.failingAs(getMarker("WatchService.telling-watchers-of-progress-failed")))
+          .running(this::tick);
 
   /**
-   * Does not start the thread.
+   * Does not start the duty.
    *
    * @param idle how long a watcher must be idle before it gets a requested progress notification
    */
@@ -69,8 +74,12 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   }
 
   public void start() {
-    var _ =
-        ticks.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
@@ -100,8 +109,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   }
 
   private void tick() {
-    try {
-      requirement.tick();
+    requirement.tick();
       if (!streams.isEmpty()) {
         long now = System.nanoTime();
         long revision = source.currentRevision();
@@ -110,18 +118,11 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
           stream.notifyIdle(revision, now, idle.toNanos());
         }
       }
-    } catch (RuntimeException e) {
-      // An exception would cancel the periodic task.
-      LOG.error(
-          getMarker("WatchService.telling-watchers-of-progress-failed"),
-          "telling watchers of progress failed",
-          e);
-    }
   }
 
   /** Ends the ticks; the streams end with their connections. */
   @Override
   public void close() {
-    ticks.shutdownNow();
+    duty.close();
   }
 }

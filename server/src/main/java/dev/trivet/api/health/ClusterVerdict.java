@@ -96,6 +96,7 @@ public final class ClusterVerdict {
     findings.addAll(unready);
     tooFewVoters().ifPresent(findings::add);
     findings.addAll(others);
+    findings.addAll(DutyFindings.of(status.getMembersList()));
     Findings.ofMoves(status.getLayout()).ifPresent(findings::add);
     findings.addAll(Findings.ofSpace(status, alarms.isOutOfSpace()));
     findings.addAll(

@@ -2,6 +2,11 @@ package dev.trivet.api.monitor;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import dev.trivet.api.audit.AuditInterceptor;
@@ -50,11 +55,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A node's metrics, history, events and audit log.
  *
- * <p>Owns the thread {@code monitor}, which polls for events every second and takes a sample every
+ * <p>Owns the duty {@code monitor}, which polls for events every second and takes a sample every
  * five. Thread-safe.
  */
 public final class Monitoring implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Monitoring.class);
   private static final int DEFAULT_NAME_LIMIT = 100;
   private static final int SAMPLES_PER_PRUNING = 12;
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
@@ -69,9 +73,10 @@ public final class Monitoring implements AutoCloseable {
   private final VerdictMetrics verdict = new VerdictMetrics();
   private final LayoutMetrics layout = new LayoutMetrics();
   private final List<MetricSource> sources = new CopyOnWriteArrayList<>();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("monitor").daemon().factory());
+  private final Duty duty =
+      Duty.named("monitor", Schedule.timeCritical(Duration.ofSeconds(1)))
+          .logging(DutyEvents.failingAs(getMarker("Monitoring.tick-failed")))
+          .running(this::tick);
 
   /** Scrapes need no login, so they take turns. */
   private final Semaphore scraping = new Semaphore(1, true);
@@ -79,10 +84,13 @@ public final class Monitoring implements AutoCloseable {
   private volatile @Nullable Integer nameLimit;
   private volatile Map<String, String> settings = Map.of();
 
-  /** Confined to the thread, as is the number of the interval that was sampled last. */
+  /** Confined to the duty, as are the next two fields. */
   private final Sampler sampler = new Sampler(requests, System.nanoTime());
 
+  /** The last interval whose work is complete, and the last one that has its sample. */
   private long interval;
+
+  private long sampled;
 
   /**
    * What is monitored. All of it outlives the monitoring.
@@ -123,13 +131,18 @@ public final class Monitoring implements AutoCloseable {
   }
 
   public void start() {
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
     audit.start();
     node.recent()
         .diagnoseWith(
             () -> NodeDiagnostics.newBuilder().setMetrics(metrics()).putAllSettings(settings));
     interval = node.clock().millis() / Sampler.INTERVAL_MILLIS;
     node.recent().addEvent(Event.Kind.NODE_STARTED, node.peers().self().name() + " started");
-    var _ = thread.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
+    runner.start(duty);
   }
 
   /** Exports this verdict, which is computed with every sample. It may block for a second. */
@@ -210,24 +223,23 @@ public final class Monitoring implements AutoCloseable {
   }
 
   private void tick() {
-    try {
-      events.poll();
-      long now = node.clock().millis() / Sampler.INTERVAL_MILLIS;
-      if (now != interval) {
-        interval = now;
-        sample();
-      }
-    } catch (RuntimeException e) {
-      // An exception that escaped would cancel all later ticks.
-      LOG.debug(getMarker("Monitoring.tick-failed"), "failed to sample this node", e);
+    events.poll();
+    long now = node.clock().millis() / Sampler.INTERVAL_MILLIS;
+    // A failed sample is repeated, or the ticks between two samples would hide a lasting failure.
+    if (now != interval) {
+      sample(now);
+      interval = now;
     }
   }
 
-  private void sample() {
-    long timeMillis = interval * Sampler.INTERVAL_MILLIS;
-    node.recent().addSample(sampler.sample(timeMillis, System.nanoTime(), node.disk().usage()));
-    members.probe();
-    if (interval % SAMPLES_PER_PRUNING == 0) {
+  private void sample(long now) {
+    if (now != sampled) {
+      long timeMillis = now * Sampler.INTERVAL_MILLIS;
+      node.recent().addSample(sampler.sample(timeMillis, System.nanoTime(), node.disk().usage()));
+      sampled = now;
+      members.probe();
+    }
+    if (now % SAMPLES_PER_PRUNING == 0) {
       try (ReadView view = node.store().view()) {
         requests.volumes().retain(name -> VolumeQueries.volume(view, name) != null);
         requests.buckets().retain(name -> ObjectQueries.bucket(view, name) != null);
@@ -238,8 +250,8 @@ public final class Monitoring implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
-    var _ = Uninterruptibles.awaitTerminationUninterruptibly(thread, CLOSE_LIMIT);
+    duty.close();
+    var _ = duty.awaitEnd(CLOSE_LIMIT);
     audit.close();
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.api.space;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Failures;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -190,7 +191,7 @@ public final class SpaceMonitor implements AutoCloseable {
       return null;
     }
     if (polling.isDone()) {
-      polling = CompletableFuture.runAsync(this::poll, Calls.ASIDE);
+      polling = CompletableFuture.runAsync(this::poll, Calls.ASIDE).whenComplete((_, failure) -> Failures.escalateError(failure));
     }
     return polling;
   }

@@ -2,6 +2,8 @@ package dev.trivet.extents.moves;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.time.Duration;
+import dev.trivet.duties.Progress;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
@@ -65,6 +67,7 @@ final class PartitionFiller {
   private final ExtentCopier copier;
   private final Bandwidth bandwidth = new Bandwidth(System.nanoTime());
   private final AtomicLong receivedBytes = new AtomicLong();
+  private final Progress progress = new Progress();
   private final Outage outage = new Outage();
   private final Map<Integer, Fill> fills = new TreeMap<>();
 
@@ -111,6 +114,11 @@ final class PartitionFiller {
     this.unlinking = unlinking;
     this.nanoClock = nanoClock;
     this.copier = new ExtentCopier(local, placement, this::noteLost, this::pace);
+  }
+
+  /** Thread-safe. */
+  Progress progress() {
+    return progress;
   }
 
   long receivedBytes() {
@@ -294,6 +302,7 @@ final class PartitionFiller {
   }
 
   private List<ExtentId> page(Partition partition, @Nullable ExtentId after) {
+    progress.note();
     try (ReadView view = placement.store().view()) {
       return ObjectQueries.referencedInPartition(view, partition.number(), after, PAGE);
     }
@@ -319,7 +328,9 @@ final class PartitionFiller {
       bytesPerSecond = Counter.MOVE_BYTES_PER_SECOND.in(view);
     }
     try {
-      TimeUnit.NANOSECONDS.sleep(bandwidth.take(bytes, bytesPerSecond, System.nanoTime()));
+      long pauseNanos = bandwidth.take(bytes, bytesPerSecond, System.nanoTime());
+      progress.allow(Duration.ofNanos(Math.max(0, pauseNanos)));
+      TimeUnit.NANOSECONDS.sleep(pauseNanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);

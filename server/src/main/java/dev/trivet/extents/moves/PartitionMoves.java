@@ -1,5 +1,7 @@
 package dev.trivet.extents.moves;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.Progress;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.metrics.MetricsPage;
@@ -46,6 +48,16 @@ public final class PartitionMoves {
   /** Unlinks what has moved away. */
   public void sweep() throws InterruptedException, ExecutionException, TimeoutException {
     sweeper.run();
+  }
+
+  @Internal
+  public Progress fillProgress() {
+    return filler.progress();
+  }
+
+  @Internal
+  public Progress sweepProgress() {
+    return sweeper.progress();
   }
 
   /** A {@link dev.trivet.metrics.MetricSource}. Thread-safe. */

@@ -2,6 +2,7 @@ package dev.trivet.extents.moves;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Progress;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.PeerStats;
@@ -51,6 +52,7 @@ final class StraySweeper {
   private final Lock unlinking;
   private final LongSupplier nanoClock;
   private final String self;
+  private final Progress progress = new Progress();
   private long sweptVersion;
   private long sweptNanos;
 
@@ -66,6 +68,11 @@ final class StraySweeper {
     this.unlinking = unlinking;
     this.nanoClock = nanoClock;
     this.self = placement.network().self().name();
+  }
+
+  /** Thread-safe. */
+  Progress progress() {
+    return progress;
   }
 
   void run() throws InterruptedException, ExecutionException, TimeoutException {
@@ -94,6 +101,7 @@ final class StraySweeper {
   }
 
   private List<ExtentId> page(int partition, @Nullable ExtentId after) {
+    progress.note();
     return local.idsIn(partition, after, PAGE);
   }
 

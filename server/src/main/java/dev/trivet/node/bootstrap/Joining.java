@@ -2,6 +2,12 @@ package dev.trivet.node.bootstrap;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import org.jspecify.annotations.Nullable;
+import java.time.Duration;
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
 import java.util.List;
@@ -13,17 +19,18 @@ import org.slf4j.LoggerFactory;
  * Repeats a node's join request until the committed configuration includes it. Adding it may fail
  * after it has started to catch up, and 'trivet cluster add' must then find it again.
  *
- * <p>Owns the thread {@code joining}.
+ * <p>Owns the duty {@code joining}, which then finishes.
  */
 public final class Joining implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
-  private static final long ROUND_MILLIS = 1_000;
+  private static final Duration ROUND = Duration.ofSeconds(1);
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
-  private final PeerTrust trust;
   private final Member self;
   private final List<InitialMember> others;
   private final Supplier<List<Member>> members;
-  private final Thread thread;
+  private final Discovery discovery;
+  private final Duty duty = Duty.named("joining", Schedule.every(ROUND).startingAtOnce()).paced(this::step);
 
   /**
    * @param initial the nodes that receive the join request
@@ -31,33 +38,38 @@ public final class Joining implements AutoCloseable {
    */
   public Joining(
       PeerTrust trust, Member self, List<InitialMember> initial, Supplier<List<Member>> members) {
-    this.trust = trust;
     this.self = self;
     this.others = initial.stream().filter(other -> !other.name().equals(self.name())).toList();
     this.members = members;
-    this.thread = Thread.ofPlatform().name("joining").daemon().unstarted(this::run);
+    this.discovery = new Discovery(trust, self);
   }
 
   public void start() {
-    thread.start();
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    thread.interrupt();
+    duty.close();
+    // The channels are confined to the duty until it has ended.
+    if (duty.awaitEnd(CLOSE_LIMIT)) {
+      discovery.close();
+    }
   }
 
-  private void run() {
-    try (Discovery discovery = new Discovery(trust, self)) {
-      while (!isIn()) {
-        discovery.ask(others);
-        Thread.sleep(ROUND_MILLIS);
-      }
-      LOG.debug(
-          getMarker("Joining.is-in-the-configuration"), "{} is in the configuration", self.name());
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+  private @Nullable Duration step() throws InterruptedException {
+    if (!isIn()) {
+      discovery.ask(others);
+      return ROUND;
     }
+    discovery.close();
+    LOG.debug(getMarker("Joining.is-in-the-configuration"), "{} is in the configuration", self.name());
+    return null;
   }
 
   private boolean isIn() {

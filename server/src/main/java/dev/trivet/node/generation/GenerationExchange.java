@@ -2,6 +2,11 @@ package dev.trivet.node.generation;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.recovery.GenerationReport;
@@ -28,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>A new generation needs the consent of a majority of the voters first. Otherwise an older copy
  * that runs alone would count up to the generation that the others have seen.
  *
- * <p>Owns the thread {@code generations}.
+ * <p>Owns the duty {@code generations}. If it fails, the generation stays, which is always safe.
  */
 public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBase
     implements AutoCloseable {
@@ -40,8 +45,10 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
   private final PeerNetwork peers;
   private final CommandLog log;
   private final IntSupplier featureLevel;
-  private final Thread thread =
-      Thread.ofPlatform().name("generations").daemon().unstarted(this::run);
+  private final Duty duty =
+      Duty.named("generations", Schedule.every(ROUND).startingAtOnce())
+          .logging(DutyEvents.failingAs(getMarker("GenerationExchange.round-failed")))
+          .running(this::round);
 
   private record Progress(long term, long appliedIndex) {}
 
@@ -57,7 +64,12 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
   }
 
   public void start() {
-    thread.start();
+    start(DutyRunner.standalone());
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
@@ -67,21 +79,6 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     observer.onCompleted();
   }
 
-  private void run() {
-    try {
-      while (true) {
-        try {
-          round();
-        } catch (IOException | RuntimeException e) {
-          // A full disk, for example. The generation stays, which is always safe.
-          LOG.debug(getMarker("GenerationExchange.round-failed"), "failed to save generations", e);
-        }
-        Thread.sleep(ROUND);
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
-  }
 
   void round() throws IOException, InterruptedException {
     Progress now = new Progress(log.leadership().term(), log.appliedIndex());
@@ -131,17 +128,15 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     }
   }
 
-  /** Waits for the thread, which must not write once the data directory is unlocked. */
+  /** Waits for the duty, which must not write once the data directory is unlocked. */
   @Override
   public void close() {
-    thread.interrupt();
+    duty.close();
+    var _ = duty.awaitEnd(Duration.ofSeconds(5));
     try {
-      thread.join(TimeUnit.SECONDS.toMillis(5));
       generations.save(false);
     } catch (IOException e) {
       LOG.debug(getMarker("GenerationExchange.not-saved"), "failed to save generations", e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -1,5 +1,10 @@
 package dev.trivet.replicate.propose;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
+import java.util.concurrent.ExecutionException;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.LatencyHistogram;
@@ -64,7 +69,7 @@ public final class GroupCommit implements AutoCloseable {
   /** Below this size, a second entry doubles the cost without making anything durable sooner. */
   private static final long SECOND_ENTRY_BYTES = 256 << 10;
 
-  private static final long OVERDUE_EVERY_MILLIS = 200;
+  private static final Duration OVERDUE_EVERY = Duration.ofMillis(200);
 
   /** An entry that takes this long keeps mounts from renewing their sessions. */
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -86,6 +91,7 @@ public final class GroupCommit implements AutoCloseable {
   private final Set<Flight> flights = ConcurrentHashMap.newKeySet();
   private final BatchLinger batchLinger = new BatchLinger();
   private final LatencyHistogram latency = new LatencyHistogram();
+  private final Duty duty = Duty.named("proposal-timeouts", Schedule.timeCritical(OVERDUE_EVERY)).running(this::awaitCheck);
 
   /** Whether the event loop is scheduled to check the queue. */
   private final AtomicBoolean isCalled = new AtomicBoolean();
@@ -96,7 +102,6 @@ public final class GroupCommit implements AutoCloseable {
   /** The timer for the end of the linger delay. Confined to the event loop. */
   private @Nullable Future<?> alarm;
 
-  private volatile @Nullable Future<?> overdueWatch;
   private volatile boolean isClosed;
 
   /**
@@ -116,9 +121,12 @@ public final class GroupCommit implements AutoCloseable {
   }
 
   public void start() {
-    overdueWatch =
-        network.scheduleWithFixedDelay(
-            this::failOverdue, OVERDUE_EVERY_MILLIS, OVERDUE_EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    start(new DutyRunner(onFatal));
+  }
+
+  @Internal
+  public void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   /** One future for each command, in their order. */
@@ -173,10 +181,7 @@ public final class GroupCommit implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    Future<?> watch = overdueWatch;
-    if (watch != null) {
-      watch.cancel(false);
-    }
+    duty.close();
     failQueued();
   }
 
@@ -288,8 +293,17 @@ public final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Fails overdue commands. Those still queued after a stuck entry were never passed to Raft. */
-  private void failOverdue() {
+  /** The duty waits for the event loop, so it also shows when that is blocked. */
+  private void awaitCheck() throws InterruptedException, ExecutionException {
+    var _ = network.submit(this::failOverdue).get();
+  }
+
+  /**
+   * Fails overdue commands. Those still queued after a stuck entry were never passed to Raft, which
+   * is certain only because this runs on the event loop, like the building of entries.
+   */
+  @Internal
+  public void failOverdue() {
     long oldest = clocks.monotonic().getAsLong() - patience.toNanos();
     for (Flight flight : flights) {
       if (flight.sinceNanos() - oldest < 0) {

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * availability for nothing. Both then log and count an error in every round, until a third member
  * responds or an operator intervenes.
  *
- * <p>Runs on the thread {@code replica-watch}, and blocks it for a few seconds at most.
+ * <p>Runs in the duty {@code replica-watch}, and blocks it for a few seconds at most.
  */
 final class DigestComparison {
   private static final Logger LOG = LoggerFactory.getLogger(DigestComparison.class);

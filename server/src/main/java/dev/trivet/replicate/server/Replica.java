@@ -1,5 +1,7 @@
 package dev.trivet.replicate.server;
 
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.NetworkLoops;
@@ -56,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * One node's replica of the log: Apache Ratis, with group commit before it and the state machine
  * after it.
  *
- * <p>Owns Ratis's threads and the thread {@code replica-watch}. The caller owns the store and the
+ * <p>Owns Ratis's threads and the duties that watch them. The caller owns the store and the
  * network, which must outlive the replica.
  */
 public final class Replica implements CommandLog, Membership, AutoCloseable {
@@ -149,6 +151,14 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     return start(config, state, peers, pendingJoins, observers, ReplicaTimings.DEFAULT);
   }
 
+  /** Starts the replica, with its duties on the node's runner. */
+  @Internal
+  public static Replica start(
+      ReplicaConfig config, StateMachine state, PeerNetwork peers, PendingJoins pendingJoins, ReplicaObservers observers, DutyRunner runner)
+      throws IOException {
+    return start(config, state, peers, pendingJoins, observers, ReplicaTimings.DEFAULT, runner);
+  }
+
   /**
    * Starts a replica without join requests or a membership listener.
    *
@@ -178,6 +188,13 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
       ReplicaObservers observers,
       ReplicaTimings replicaTimings)
       throws IOException {
+    DutyRunner runner = new DutyRunner(observers.onFatal());
+    return start(config, state, peers, pendingJoins, observers, replicaTimings, runner);
+  }
+
+  private static Replica start(
+      ReplicaConfig config, StateMachine state, PeerNetwork peers, PendingJoins pendingJoins, ReplicaObservers observers, ReplicaTimings replicaTimings, DutyRunner runner)
+      throws IOException {
     MembershipListener membership =
         members -> {
           pendingJoins.onMembers(members);
@@ -196,9 +213,9 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     replica.replicated.followLeader(
         () -> replica.peerClient.leaderChanged(() -> replica.leadership().leader()));
     raft.leaderFailureDetector().follow(replica.server, replica.division);
-    replica.groupCommit.start();
-    replica.replicaWatchdog.start();
-    replica.stalledDiskMonitor.start(NetworkLoops.one());
+    replica.groupCommit.start(runner);
+    replica.replicaWatchdog.start(runner);
+    replica.stalledDiskMonitor.start(runner);
     return replica;
   }
 

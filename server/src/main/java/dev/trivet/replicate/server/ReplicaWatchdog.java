@@ -1,5 +1,8 @@
 package dev.trivet.replicate.server;
 
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.replicate.membership.RemovalDetector;
 import dev.trivet.replicate.ratis.RaftFiles;
@@ -12,7 +15,7 @@ import org.apache.ratis.util.LifeCycle;
  * Stops the node if its Raft server has stopped. Ratis closes itself after a long pause, a failure
  * of one of its threads, or the node's removal, and the process would otherwise keep running.
  *
- * <p>Owns the thread {@code replica-watch}, which also compares state hashes.
+ * <p>Owns the duty {@code replica-watch}, which also compares state hashes.
  */
 final class ReplicaWatchdog implements AutoCloseable {
   /** A received snapshot may pause Ratis for a while; a longer pause counts as permanent. */
@@ -29,8 +32,7 @@ final class ReplicaWatchdog implements AutoCloseable {
   private final RemovalDetector removalDetector;
   private final DigestComparison digests;
   private final Consumer<Throwable> onFatal;
-  private final Duration every;
-  private final Thread thread;
+  private final Duty duty;
 
   /** When Ratis was first seen paused; 0 while it is not. */
   private long pausedSince;
@@ -49,34 +51,30 @@ final class ReplicaWatchdog implements AutoCloseable {
     this.removalDetector = removalDetector;
     this.digests = digests;
     this.onFatal = onFatal;
-    this.every = every;
-    this.thread = Thread.ofPlatform().name("replica-watch").daemon().unstarted(this::run);
+    this.duty = Duty.named("replica-watch", Schedule.timeCritical(every)).running(this::step);
   }
 
-  void start() {
-    thread.start();
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    thread.interrupt();
+    duty.close();
   }
 
-  private void run() {
+  private void step() throws InterruptedException {
     try {
-      while (true) {
-        Thread.sleep(every);
-        check();
-        // A node accepts no entries until its term is written, and the comparison would wait for
-        // them.
-        if (unwritten == 0) {
-          digests.round();
-        }
+      check();
+      // A node accepts no entries until its term is written, and the comparison would wait for
+      // them.
+      if (unwritten == 0) {
+        digests.round();
       }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException | Error e) {
+    } catch (RuntimeException e) {
+      // A node that cannot tell whether its Raft server runs must not keep serving.
       onFatal.accept(e);
+      throw e;
     }
   }
 

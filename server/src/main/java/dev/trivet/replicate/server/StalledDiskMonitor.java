@@ -2,6 +2,11 @@ package dev.trivet.replicate.server;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.time.Duration;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.transport.Appenders;
 import java.util.List;
@@ -27,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The disk counts as stalled if the flush index does not advance in several consecutive checks
  * although entries are waiting; a pause of the process counts as one check. The leadership moves
- * only to a follower that has the entire log on disk. Checks run on an event loop.
+ * only to a follower that has the entire log on disk.
  */
 final class StalledDiskMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StalledDiskMonitor.class);
@@ -40,7 +45,10 @@ final class StalledDiskMonitor implements AutoCloseable {
   private final RaftServer.Division division;
   private final Appenders appenders;
   private final Function<String, CompletableFuture<Void>> handOver;
-  private @Nullable Future<?> looks;
+  private final Duty duty =
+      Duty.named("disk-watch", Schedule.timeCritical(Duration.ofMillis(LOOK_MILLIS)))
+          .logging(DutyEvents.failingAs(getMarker("StalledDisk.a-look-at-this-node-s-disk-was-not-finished")))
+          .running(this::look);
 
   /** The flush index at the last check. */
   private long written = RaftLog.INVALID_LOG_INDEX;
@@ -60,31 +68,15 @@ final class StalledDiskMonitor implements AutoCloseable {
     this.handOver = handOver;
   }
 
-  void start(ScheduledExecutorService network) {
-    looks =
-        network.scheduleWithFixedDelay(
-            this::lookAgain, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+  void start(DutyRunner runner) {
+    runner.start(duty);
   }
 
   @Override
   public void close() {
-    Future<?> last = looks;
-    if (last != null) {
-      last.cancel(false);
-    }
+    duty.close();
   }
 
-  /** Catches exceptions, which would otherwise cancel the periodic check. */
-  private void lookAgain() {
-    try {
-      look();
-    } catch (RuntimeException e) {
-      LOG.warn(
-          getMarker("StalledDisk.a-look-at-this-node-s-disk-was-not-finished"),
-          "a look at this node's disk was not finished",
-          e);
-    }
-  }
 
   private void look() {
     RaftLog log = division.getRaftLog();

@@ -1,5 +1,6 @@
 package dev.trivet.replicate.snapshot;
 
+import dev.trivet.duties.Failures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -54,7 +55,7 @@ public final class SnapshotSizeTrigger {
       // bytes.
       clear();
       // On another thread, because Ratis takes a lock that is held while a vote is written.
-      var _ = CompletableFuture.runAsync(ask);
+      var _ = CompletableFuture.runAsync(ask).whenComplete((_, failure) -> Failures.escalateError(failure));
     }
   }
 

@@ -3,6 +3,9 @@ package dev.trivet.api.edge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.trivet.duties.DutyRunner;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import dev.trivet.errors.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -14,16 +17,19 @@ import org.junit.jupiter.api.Timeout;
 final class TimeLimitTest {
   private static final Duration LIMIT = Duration.ofMillis(400);
 
-  private final TimeLimit limit = TimeLimit.start(LIMIT);
+  private final TimeLimit limit = new TimeLimit(LIMIT);
 
-  @Test
-  void aTimeoutLeavesTheOutcomeUnknown() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aTimeoutLeavesTheOutcomeUnknown(boolean hasDuty) {
+    Runnable end = hasDuty ? limit.start(DutyRunner.standalone()) : () -> {};
     long begin = System.nanoTime();
     CompletableFuture<Long> never = limit.limit(new CompletableFuture<>());
     CompletableFuture<Long> done = limit.limit(new CompletableFuture<>());
     done.complete(7L);
 
     Throwable late = catchThrowable(() -> never.get(30, TimeUnit.SECONDS));
+    end.run();
 
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThanOrEqualTo(LIMIT);
     assertThat(Statuses.classify(late).code()).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);

@@ -1,5 +1,6 @@
 package dev.trivet.replicate.server;
 
+import java.util.concurrent.TimeUnit;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Batch;
@@ -154,7 +155,7 @@ public final class SimulatedReplica implements CommandLog {
     if (position.index() >= 0) {
       replicated.notifyTermIndexUpdated(position.term(), position.index());
     }
-    groupCommit.start();
+    var _ = network.scheduleWithFixedDelay(groupCommit::failOverdue, 200, 200, TimeUnit.MILLISECONDS);
   }
 
   @Override

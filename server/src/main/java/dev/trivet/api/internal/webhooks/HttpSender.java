@@ -2,6 +2,7 @@ package dev.trivet.api.internal.webhooks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.duties.Failures;
 import dev.trivet.proto.webhooks.WebhookConfig;
 import java.io.IOException;
 import java.io.InputStream;
@@ -69,6 +70,7 @@ final class HttpSender {
     } catch (TimeoutException _) {
       return "the receiver did not respond within " + timeout.toSeconds() + " s";
     } catch (ExecutionException e) {
+      Failures.escalateError(e);
       return describe(e.getCause());
     } finally {
       request.cancel(true);

@@ -2,6 +2,11 @@ package dev.trivet.api.internal.webhooks;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Duty;
+import java.util.concurrent.ConcurrentHashMap;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.blobs.ObjectStore;
@@ -29,24 +34,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's webhooks. Owns the thread {@code webhooks}, which looks for new ones every second and
- * starts a thread for each. Thread-safe.
+ * A node's webhooks. Owns the duty {@code webhooks}, which looks for new ones every second and
+ * starts a duty for each. Thread-safe.
  */
 public final class WebhookDispatcher implements MetricSource, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WebhookDispatcher.class);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
   private final TargetCipher cipher;
   private final DeliveryContext node;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("webhooks").daemon().factory());
-  private final ExecutorService workers =
-      Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("webhook").daemon().factory());
+  private final DutyRunner runner;
+  private final Duty duty =
+      Duty.named("webhooks", Schedule.every(Duration.ofSeconds(1)))
+          .logging(DutyEvents.failingAs(getMarker("Webhooks.start-failed")))
+          .running(this::startWorkers);
 
-  /** By webhook id. Confined to the thread. */
-  private final Map<Long, Future<?>> running = new HashMap<>();
+  /** By webhook id. */
+  private final Map<Long, Duty> running = new ConcurrentHashMap<>();
 
   /**
    * Creates a dispatcher that is not yet started.
@@ -56,13 +60,14 @@ public final class WebhookDispatcher implements MetricSource, AutoCloseable {
    * @param status must work without a quorum
    */
   public WebhookDispatcher(
-      CommandLog log, Store store, ClusterSecret secret, Supplier<ClusterStatusResponse> status) {
+      CommandLog log, Store store, ClusterSecret secret, Supplier<ClusterStatusResponse> status, DutyRunner runner) {
+    this.runner = runner;
     this.cipher = new TargetCipher(secret, new SecureRandom());
     this.node = new DeliveryContext(log, store, new HttpSender(cipher, REQUEST_TIMEOUT), status);
   }
 
   public void start() {
-    var _ = thread.scheduleWithFixedDelay(this::startWorkers, 1, 1, TimeUnit.SECONDS);
+    runner.start(duty);
   }
 
   /** The service for the client port. Its log must propose as the caller. */
@@ -71,16 +76,11 @@ public final class WebhookDispatcher implements MetricSource, AutoCloseable {
   }
 
   private void startWorkers() {
-    try {
-      running.values().removeIf(Future::isDone);
-      for (WebhookRecord webhook : node.read(WebhookRows::all)) {
-        if (!running.containsKey(webhook.getId())) {
-          running.put(webhook.getId(), workers.submit(new WebhookWorker(node, webhook)::run));
-        }
+    running.values().removeIf(Duty::hasEnded);
+    for (WebhookRecord webhook : node.read(WebhookRows::all)) {
+      if (!running.containsKey(webhook.getId())) {
+        running.put(webhook.getId(), runner.start(new WebhookWorker(node, webhook).duty()));
       }
-    } catch (RuntimeException e) {
-      // An exception that escaped would cancel all later runs.
-      LOG.debug(getMarker("Webhooks.start-failed"), "failed to read the webhooks", e);
     }
   }
 
@@ -103,9 +103,13 @@ public final class WebhookDispatcher implements MetricSource, AutoCloseable {
 
   @Override
   public void close() {
-    for (ExecutorService executor : List.of(thread, workers)) {
-      executor.shutdownNow();
-      var _ = Uninterruptibles.awaitTerminationUninterruptibly(executor, CLOSE_LIMIT);
+    duty.close();
+    var _ = duty.awaitEnd(CLOSE_LIMIT);
+    running.values().forEach(Duty::close);
+    for (Duty worker : running.values()) {
+      if (!worker.awaitEnd(CLOSE_LIMIT)) {
+        return;
+      }
     }
   }
 }

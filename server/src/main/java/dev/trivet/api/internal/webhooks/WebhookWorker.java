@@ -2,6 +2,9 @@ package dev.trivet.api.internal.webhooks;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.Schedule;
+import dev.trivet.duties.Duty;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
@@ -12,11 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The loop of one webhook's thread. It ends when the webhook is gone or the thread is interrupted.
- */
+/** The duty of one webhook. It ends when the webhook is gone. */
 final class WebhookWorker {
-  private static final Logger LOG = LoggerFactory.getLogger(WebhookWorker.class);
   private static final Duration PAUSE = Duration.ofMillis(500);
 
   private final DeliveryContext node;
@@ -34,32 +34,21 @@ final class WebhookWorker {
     this.events = new EventDelivery(node);
   }
 
-  void run() {
-    try {
-      for (Duration pause = tryStep(); pause != null; pause = tryStep()) {
-        Thread.sleep(pause);
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
+  /** It is named after the webhook's id, because anyone can read a duty's name. */
+  Duty duty() {
+    return Duty.named("webhook-" + id, Schedule.every(PAUSE).startingAtOnce())
+        .logging(
+            new DutyEvents(
+                getMarker("Webhooks.step-failed"),
+                getMarker("Webhooks.step-unfinished"),
+                DutyEvents.DEFAULT.recovered()))
+        .paced(this::stepUnlessGone);
   }
 
   /** Returns the pause before the next step, or null if the webhook is gone. */
-  private @Nullable Duration tryStep() throws InterruptedException {
-    try {
-      WebhookRecord webhook = node.find(name);
-      return webhook == null || webhook.getId() != id ? null : step(webhook);
-    } catch (TrivetException | StoreException | StatusRuntimeException e) {
-      LOG.debug(
-          getMarker("Webhooks.step-unfinished"), "a step of webhook {} will be retried", name, e);
-    } catch (RuntimeException e) {
-      LOG.warn(
-          getMarker("Webhooks.step-failed"),
-          "a step of webhook {} failed unexpectedly and will be retried",
-          name,
-          e);
-    }
-    return PAUSE;
+  private @Nullable Duration stepUnlessGone() throws InterruptedException {
+    WebhookRecord webhook = node.find(name);
+    return webhook == null || webhook.getId() != id ? null : step(webhook);
   }
 
   private Duration step(WebhookRecord webhook) throws InterruptedException {

@@ -1,0 +1,106 @@
+package dev.trivet.duties;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.errors.internal.Outage;
+import dev.trivet.proto.api.DutyStatus;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats one duty's step. An exception is counted, logged once for each cause, and followed by a
+ * backoff. An {@link Error} is fatal, also if a future has wrapped it.
+ *
+ * <p>Confined to the duty's thread, except for {@link #status}.
+ */
+final class DutyLoop {
+  private static final Logger LOG = LoggerFactory.getLogger(DutyRunner.class);
+
+  private final Duty duty;
+  private final DutyRunner runner;
+  private final DutyHealth health;
+  private final Outage outage = new Outage();
+
+  /** The consecutive failures. */
+  private long failures;
+
+  DutyLoop(Duty duty, DutyRunner runner) {
+    this.duty = duty;
+    this.runner = runner;
+    this.health = new DutyHealth(duty, runner.clock());
+  }
+
+  Duty duty() {
+    return duty;
+  }
+
+  DutyStatus status() {
+    return health.status();
+  }
+
+  /** Returns when the duty has finished, was stopped, or has crashed. */
+  void run() {
+    try {
+      Duration pause = duty.schedule().firstPause();
+      while (pause != null && duty.pause(pause, failures > 0, runner.clock()::nanos)) {
+        pause = step();
+      }
+      runner.remove(this);
+    } catch (RuntimeException | Error e) {
+      health.crashed();
+      // First, because logging needs memory and can block.
+      runner.fail(e);
+      LOG.error(
+          getMarker("Duties.crashed"),
+          "duty {} met a fatal error, which ends the node: {}",
+          duty.name(),
+          e.toString());
+    }
+  }
+
+  /** Returns the pause before the next step, or null if there is none. */
+  @Nullable Duration step() {
+    health.began();
+    Duration pause;
+    try {
+      runner.beforeStep(duty);
+      pause = duty.step();
+    } catch (Exception e) {
+      Throwable failure = Failures.unwrap(e);
+      if (failure instanceof Error error) {
+        throw error;
+      }
+      return duty.isStopped() ? null : backOff(failure);
+    }
+    health.succeeded();
+    if (outage.ended()) {
+      LOG.info(
+          duty.events().recovered(),
+          "duty {} works again after {} failed {}",
+          duty.name(),
+          failures,
+          failures == 1 ? "step" : "steps");
+    }
+    failures = 0;
+    return pause;
+  }
+
+  private Duration backOff(Throwable failure) {
+    String cause = Failures.name(failure);
+    failures = health.failed(cause, runner.excuses(failure));
+    if (!outage.failed(cause)) {
+      LOG.debug("duty {} failed again", duty.name(), failure);
+    } else if (Failures.isExpected(failure)) {
+      LOG.info(
+          duty.events().postponed(),
+          "duty {} could not finish, and will be retried: {}",
+          duty.name(),
+          failure.toString());
+    } else {
+      LOG.warn(duty.events().failed(), "duty {} failed, and will be retried", duty.name(), failure);
+    }
+    return duty.schedule().backoff(failures);
+  }
+}

@@ -1,0 +1,144 @@
+package dev.trivet.duties;
+
+import dev.trivet.internal.Internal;
+import dev.trivet.metrics.MetricsPage;
+import dev.trivet.proto.api.DutyStatus;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs and supervises the duties of one node, each on its own thread. Whoever starts a duty also
+ * closes it, before the parts that it uses.
+ *
+ * <p>Thread-safe. No method waits for a step.
+ */
+@Internal
+public final class DutyRunner {
+  private final DutyClock clock;
+  private final Consumer<Throwable> onFatal;
+  private final Consumer<Duty> beforeStep;
+
+  /** The duties that run, and those that have crashed. */
+  private final List<DutyLoop> loops = new CopyOnWriteArrayList<>();
+
+  private volatile BooleanSupplier isUnavailabilityExcused = () -> false;
+
+  /**
+   * Creates a runner on the system's clocks.
+   *
+   * @param onFatal gets a duty's {@link Error} on that duty's thread, and must end the node
+   */
+  public DutyRunner(Consumer<Throwable> onFatal) {
+    this(System::nanoTime, InstantSource.system(), onFatal, _ -> {});
+  }
+
+  /**
+   * Creates a runner on other clocks.
+   *
+   * @param nanos a monotonic clock, for all decisions
+   * @param wall only for display
+   * @param beforeStep runs as the first part of each step, so that a test can inject a fault
+   */
+  public DutyRunner(
+      LongSupplier nanos,
+      InstantSource wall,
+      Consumer<Throwable> onFatal,
+      Consumer<Duty> beforeStep) {
+    this.clock = new DutyClock(nanos, wall);
+    this.onFatal = onFatal;
+    this.beforeStep = beforeStep;
+  }
+
+  /**
+   * A runner for a part that is used without a node. An {@link Error} goes to the handler for
+   * uncaught exceptions.
+   */
+  public static DutyRunner standalone() {
+    return new DutyRunner(Failures::escalateError);
+  }
+
+  /** Starts a duty, which must not have been started before, and returns it. */
+  public Duty start(Duty duty) {
+    duty.startThread(add(duty)::run);
+    return duty;
+  }
+
+  /**
+   * While the condition holds, steps that fail because the cluster does not respond make no duty
+   * overdue. They are still counted and logged.
+   */
+  public void excuseUnavailabilityWhile(BooleanSupplier condition) {
+    isUnavailabilityExcused = condition;
+  }
+
+  public List<Duty> duties() {
+    return loops.stream().map(DutyLoop::duty).toList();
+  }
+
+  /** The status of each duty, by name. */
+  public List<DutyStatus> statuses() {
+    return loops.stream()
+        .map(DutyLoop::status)
+        .sorted(Comparator.comparing(DutyStatus::getName))
+        .toList();
+  }
+
+  /** A {@link dev.trivet.metrics.MetricSource}. */
+  public void addMetrics(MetricsPage page) {
+    for (DutyStatus duty : statuses()) {
+      String[] label = {"duty", duty.getName()};
+      page.gauge(
+          "trivet_duty_last_success_time_seconds",
+          "When a step of the duty last succeeded, since the Unix epoch; 0 if none has.",
+          duty.getLastSuccessMillis() / 1000,
+          label);
+      page.gauge(
+          "trivet_duty_consecutive_failures",
+          "Steps of the duty that have failed since its last success.",
+          duty.getConsecutiveFailures(),
+          label);
+      page.counter(
+          "trivet_duty_failures_total",
+          "Steps of the duty that have failed.",
+          duty.getTotalFailures(),
+          label);
+      page.gauge(
+          "trivet_duty_overdue",
+          "1 if the duty has stalled or failed for longer than its limit.",
+          duty.getIsOverdue(),
+          label);
+    }
+  }
+
+  /** Supervises a duty whose steps the caller runs. */
+  DutyLoop add(Duty duty) {
+    DutyLoop loop = new DutyLoop(duty, this);
+    loops.add(loop);
+    return loop;
+  }
+
+  void remove(DutyLoop loop) {
+    loops.remove(loop);
+  }
+
+  DutyClock clock() {
+    return clock;
+  }
+
+  void beforeStep(Duty duty) {
+    beforeStep.accept(duty);
+  }
+
+  boolean excuses(Throwable failure) {
+    return Failures.isUnavailability(failure) && isUnavailabilityExcused.getAsBoolean();
+  }
+
+  void fail(Throwable fatal) {
+    onFatal.accept(fatal);
+  }
+}

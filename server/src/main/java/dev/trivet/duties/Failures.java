@@ -1,0 +1,61 @@
+package dev.trivet.duties;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
+import io.grpc.StatusRuntimeException;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies what background work throws. */
+@Internal
+public final class Failures {
+  private Failures() {}
+
+  /**
+   * Passes an {@link Error} that a future has caught to the current thread's handler for uncaught
+   * exceptions, which ends a node's process. Ignores anything else.
+   */
+  public static void escalateError(@Nullable Throwable failure) {
+    if (failure != null && unwrap(failure) instanceof Error error) {
+      Thread thread = Thread.currentThread();
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, error);
+    }
+  }
+
+  /** Removes the wrappers of futures. */
+  static Throwable unwrap(Throwable thrown) {
+    Throwable inner = thrown;
+    while ((inner instanceof ExecutionException || inner instanceof CompletionException)
+        && inner.getCause() instanceof Throwable cause) {
+      inner = cause;
+    }
+    return inner;
+  }
+
+  /** Whether the log or another member did not respond. */
+  static boolean isUnavailability(Throwable failure) {
+    return failure instanceof TimeoutException
+        || failure instanceof CancellationException
+        || failure instanceof StatusRuntimeException
+        || (failure instanceof TrivetException known && known.code().isTransient());
+  }
+
+  /** Whether a healthy node can meet this failure, as during an election or in a full cluster. */
+  static boolean isExpected(Throwable failure) {
+    return isUnavailability(failure)
+        || (failure instanceof TrivetException known && known.code() != ErrorCode.INTERNAL);
+  }
+
+  /** Leaves out the message, which may name a volume or a file. */
+  static String name(Throwable failure) {
+    return switch (failure) {
+      case TrivetException known -> known.code().name();
+      case StatusRuntimeException remote -> remote.getStatus().getCode().name();
+      default -> failure.getClass().getSimpleName();
+    };
+  }
+}

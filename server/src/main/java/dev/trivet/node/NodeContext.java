@@ -1,0 +1,68 @@
+package dev.trivet.node;
+
+import dev.trivet.internal.Internal;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.node.bootstrap.Identity;
+import dev.trivet.peer.Member;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import dev.trivet.peer.PeerTrust;
+
+/**
+ * What all layers of one node are built with. It owns their parts, and closes them in reverse
+ * order.
+ */
+@Internal
+public final class NodeContext implements AutoCloseable {
+  private final Path folder;
+  private final Identity identity;
+  private final PeerTrust trust;
+  private final DutyRunner runner;
+  private final Consumer<Throwable> onFatal;
+  private final Closer closer = new Closer();
+
+  /**
+   * @param onFatal gets an error after which the node must end
+   */
+  public NodeContext(Path folder, Identity identity, PeerTrust trust, DutyRunner runner, Consumer<Throwable> onFatal) {
+    this.folder = folder;
+    this.identity = identity;
+    this.trust = trust;
+    this.runner = runner;
+    this.onFatal = onFatal;
+  }
+
+  Path folder() {
+    return folder;
+  }
+
+  Identity identity() {
+    return identity;
+  }
+
+  Member self() {
+    return identity.self();
+  }
+
+  PeerTrust trust() {
+    return trust;
+  }
+
+  DutyRunner runner() {
+    return runner;
+  }
+
+  Consumer<Throwable> onFatal() {
+    return onFatal;
+  }
+
+  /** Returns the part, which is closed before those that were added earlier. */
+  public <T extends AutoCloseable> T own(T part) {
+    return closer.add(part);
+  }
+
+  @Override
+  public void close() {
+    closer.close();
+  }
+}
