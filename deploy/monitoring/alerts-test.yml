@@ -232,6 +232,20 @@ tests:
         eval_time: 75m
         exp_samples: []
 
+  - name: a duty is overdue and then recovers
+    interval: 1m
+    input_series:
+      - {series: 'trivet_duty_overdue{job="trivet", instance="n1", duty="cleaner"}', values: 0x20}
+      - {series: 'trivet_duty_overdue{job="trivet", instance="n2", duty="monitor"}', values: 1x5 0x15}
+    promql_expr_test:
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{duty="monitor", instance="n2", alertname="TrivetDutyOverdue"}', value: 1}
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+
   - name: moves progress for three hours and then stall
     interval: 1m
     input_series:

@@ -196,6 +196,15 @@ groups:
           summary: "The states of the nodes differ, or the CORRUPT alarm is active."
           runbook: docs/how-to/troubleshooting.md#the-nodes-disagree
 
+      # Each node's own view, because the duty that exports the verdict can stall too.
+      - alert: TrivetDutyOverdue
+        expr: trivet_duty_overdue == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The duty {{ $labels.duty }} on {{ $labels.instance }} has stalled or keeps failing. See 'trivet cluster status --duties'."
+          runbook: docs/how-to/troubleshooting.md#background-work-is-overdue
+
       - alert: TrivetJournalBlocked
         expr: max by (job) (trivet_verdict_finding{finding="journal_blocked"} and on (job, instance) trivet_is_leader == 1) > 0
         for: 1m

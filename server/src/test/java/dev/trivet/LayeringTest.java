@@ -6,11 +6,14 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** The layers of docs/design/architecture.md. A broken rule prints its reason. */
 @AnalyzeClasses(packages = "dev.trivet", importOptions = ImportOption.DoNotIncludeTests.class)
 final class LayeringTest {
+  @ArchTest static final ArchTests scheduling = ArchTests.in(SchedulingRules.class);
+
   @ArchTest
   static final ArchRule dependenciesPointDownTheFloors =
       layeredArchitecture()
@@ -39,6 +42,8 @@ final class LayeringTest {
           .definedBy("dev.trivet.store..")
           .layer("peer")
           .definedBy("dev.trivet.peer..")
+          .layer("duties")
+          .definedBy("dev.trivet.duties..")
           .whereLayer("node")
           .mayNotBeAccessedByAnyLayer()
           .whereLayer("api")

@@ -12,10 +12,6 @@ import picocli.CommandLine;
 
 /** The distribution's entry point: the client commands, the node and the demo. */
 public final class Main {
-
-  /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
-  private static final int OUT_OF_MEMORY_EXIT_CODE = 3;
-
   private Main() {}
 
   public static void main(String[] arguments) {
@@ -45,7 +41,7 @@ public final class Main {
       failure.printStackTrace(System.err);
     } finally {
       if (failure instanceof OutOfMemoryError || failure.getCause() instanceof OutOfMemoryError) {
-        Runtime.getRuntime().halt(OUT_OF_MEMORY_EXIT_CODE);
+        Runtime.getRuntime().halt(NodeExit.OUT_OF_MEMORY_EXIT_CODE);
       }
     }
   }

@@ -26,6 +26,7 @@ import dev.trivet.settings.Settings;
 import dev.trivet.settings.Settings.Setting;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -262,16 +263,16 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private int serve(NodeOptions options) throws IOException {
-    CompletableFuture<Throwable> end = new CompletableFuture<>();
+    NodeExit exit = NodeExit.install(Duration.ofMillis(STOP_MILLIS), logFormat);
     Thread serving = Thread.currentThread();
     CompletableFuture<Boolean> orderly = new CompletableFuture<>();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(serving, orderly), "stop"));
-    try (Node node = start(options, end)) {
+    try (Node node = start(options, exit)) {
       if (logFormat == LogOptions.Format.text) {
         Banner.print(node, options, System.err);
       }
       CompilerPriority.lower();
-      return failed(node, end.get());
+      return exit.await();
     } catch (InterruptedException _) {
       // A requested stop. The node is closed by now.
       orderly.complete(true);
@@ -283,10 +284,9 @@ final class ServeCommand implements Callable<Integer> {
     }
   }
 
-  private Node start(NodeOptions options, CompletableFuture<Throwable> end)
-      throws IOException, InterruptedException {
+  private Node start(NodeOptions options, NodeExit exit) throws IOException, InterruptedException {
     try {
-      return Node.start(options, rootPassword(), end::complete);
+      return Node.start(options, rootPassword(), exit::fail);
     } catch (RuntimeException e) {
       throw DiskFailure.named(e);
     }
@@ -366,34 +366,6 @@ final class ServeCommand implements Callable<Integer> {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private static int failed(Node node, Throwable cause) {
-    Logger log = LoggerFactory.getLogger(ServeCommand.class);
-    if (cause instanceof TrivetException removal && removal.code() == ErrorCode.NOT_A_MEMBER) {
-      log.warn(
-          getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
-          "the node stops: {}",
-          removal.getMessage());
-    } else {
-      log.error(
-          getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
-          "the node stops after a fatal error",
-          cause);
-    }
-    // The failed component may hang while closing, so make sure that the process exits.
-    Thread.ofPlatform().daemon().name("last-resort").start(ServeCommand::haltLater);
-    node.close();
-    return cause instanceof TrivetException known ? known.code().exitCode() : 1;
-  }
-
-  private static void haltLater() {
-    try {
-      Thread.sleep(STOP_MILLIS);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
-    Runtime.getRuntime().halt(1);
   }
 
   /** Applies the defaults that depend on other options, where --print-config also sees them. */

@@ -1,8 +1,5 @@
 package dev.trivet.api;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.api.edge.Calls;
 import dev.trivet.api.accesskeys.AccessKeysService;
 import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.accesskeys.SecretKeys;
@@ -23,6 +20,7 @@ import dev.trivet.api.blobs.ObjectsService;
 import dev.trivet.api.console.BucketSettingsService;
 import dev.trivet.api.console.ConsoleService;
 import dev.trivet.api.console.WebConsole;
+import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.FailureTexts;
 import dev.trivet.api.edge.KnownLeader;
 import dev.trivet.api.edge.LeaderNaming;
@@ -64,7 +62,9 @@ import dev.trivet.api.volumes.JournalAwareLog;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.Internal;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;

@@ -24,30 +24,41 @@ final class DutyHealth {
   private final Duty duty;
   private final DutyClock clock;
 
-  @GuardedBy("this") private boolean isInStep;
+  @GuardedBy("this")
+  private boolean isInStep;
 
-  @GuardedBy("this") private boolean hasCrashed;
+  @GuardedBy("this")
+  private boolean hasCrashed;
 
   /** The count of {@link Progress}, and the running time at which it was first seen. */
-  @GuardedBy("this") private long progressCount;
+  @GuardedBy("this")
+  private long progressCount;
 
-  @GuardedBy("this") private long progressNanos;
+  @GuardedBy("this")
+  private long progressNanos;
 
   /** The last success on the wall clock, or 0, and on the monotonic clock. */
-  @GuardedBy("this") private long successMillis;
+  @GuardedBy("this")
+  private long successMillis;
 
-  @GuardedBy("this") private long successNanos;
+  @GuardedBy("this")
+  private long successNanos;
 
-  @GuardedBy("this") private long consecutiveFailures;
+  @GuardedBy("this")
+  private long consecutiveFailures;
 
-  @GuardedBy("this") private long totalFailures;
+  @GuardedBy("this")
+  private long totalFailures;
 
-  @GuardedBy("this") private String lastError = "";
+  @GuardedBy("this")
+  private String lastError = "";
 
   /** The running time of the first failure since the last success or excuse. */
-  @GuardedBy("this") private long failingSinceNanos = NEVER;
+  @GuardedBy("this")
+  private long failingSinceNanos = NEVER;
 
-  @GuardedBy("this") private boolean hasFailedTooLong;
+  @GuardedBy("this")
+  private boolean hasFailedTooLong;
 
   DutyHealth(Duty duty, DutyClock clock) {
     this.duty = duty;
@@ -129,6 +140,7 @@ final class DutyHealth {
       progressCount = count;
       progressNanos = now;
     }
-    return now - progressNanos > duty.schedule().limit().plus(duty.progress().allowance()).toNanos();
+    return now - progressNanos
+        > duty.schedule().limit().plus(duty.progress().allowance()).toNanos();
   }
 }

@@ -7,7 +7,6 @@ import dev.trivet.proto.api.DutyStatus;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Repeats one duty's step. An exception is counted, logged once for each cause, and followed by a
@@ -16,17 +15,17 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the duty's thread, except for {@link #status}.
  */
 final class DutyLoop {
-  private static final Logger LOG = LoggerFactory.getLogger(DutyRunner.class);
-
   private final Duty duty;
   private final DutyRunner runner;
+  private final Logger log;
   private final DutyHealth health;
   private final Outage outage = new Outage();
 
   /** The consecutive failures. */
   private long failures;
 
-  DutyLoop(Duty duty, DutyRunner runner) {
+  DutyLoop(Duty duty, DutyRunner runner, Logger log) {
+    this.log = log;
     this.duty = duty;
     this.runner = runner;
     this.health = new DutyHealth(duty, runner.clock());
@@ -52,7 +51,7 @@ final class DutyLoop {
       health.crashed();
       // First, because logging needs memory and can block.
       runner.fail(e);
-      LOG.error(
+      log.error(
           getMarker("Duties.crashed"),
           "duty {} met a fatal error, which ends the node: {}",
           duty.name(),
@@ -76,7 +75,7 @@ final class DutyLoop {
     }
     health.succeeded();
     if (outage.ended()) {
-      LOG.info(
+      log.info(
           duty.events().recovered(),
           "duty {} works again after {} failed {}",
           duty.name(),
@@ -91,15 +90,15 @@ final class DutyLoop {
     String cause = Failures.name(failure);
     failures = health.failed(cause, runner.excuses(failure));
     if (!outage.failed(cause)) {
-      LOG.debug("duty {} failed again", duty.name(), failure);
+      log.debug("duty {} failed again", duty.name(), failure);
     } else if (Failures.isExpected(failure)) {
-      LOG.info(
+      log.info(
           duty.events().postponed(),
           "duty {} could not finish, and will be retried: {}",
           duty.name(),
           failure.toString());
     } else {
-      LOG.warn(duty.events().failed(), "duty {} failed, and will be retried", duty.name(), failure);
+      log.warn(duty.events().failed(), "duty {} failed, and will be retried", duty.name(), failure);
     }
     return duty.schedule().backoff(failures);
   }

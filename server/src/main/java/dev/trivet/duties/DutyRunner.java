@@ -10,6 +10,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs and supervises the duties of one node, each on its own thread. Whoever starts a duty also
@@ -19,6 +21,8 @@ import java.util.function.LongSupplier;
  */
 @Internal
 public final class DutyRunner {
+  private static final Logger LOG = LoggerFactory.getLogger(DutyRunner.class);
+
   private final DutyClock clock;
   private final Consumer<Throwable> onFatal;
   private final Consumer<Duty> beforeStep;
@@ -64,7 +68,7 @@ public final class DutyRunner {
 
   /** Starts a duty, which must not have been started before, and returns it. */
   public Duty start(Duty duty) {
-    duty.startThread(add(duty)::run);
+    duty.startThread(add(duty, LOG)::run);
     return duty;
   }
 
@@ -116,8 +120,8 @@ public final class DutyRunner {
   }
 
   /** Supervises a duty whose steps the caller runs. */
-  DutyLoop add(Duty duty) {
-    DutyLoop loop = new DutyLoop(duty, this);
+  DutyLoop add(Duty duty, Logger log) {
+    DutyLoop loop = new DutyLoop(duty, this, log);
     loops.add(loop);
     return loop;
   }

@@ -27,11 +27,11 @@ public final class Failures {
   }
 
   /** Removes the wrappers of futures. */
-  static Throwable unwrap(Throwable thrown) {
+  public static Throwable unwrap(Throwable thrown) {
     Throwable inner = thrown;
     while ((inner instanceof ExecutionException || inner instanceof CompletionException)
-        && inner.getCause() instanceof Throwable cause) {
-      inner = cause;
+        && inner.getCause() != null) {
+      inner = inner.getCause();
     }
     return inner;
   }

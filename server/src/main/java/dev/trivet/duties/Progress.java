@@ -16,8 +16,8 @@ public final class Progress {
   }
 
   /**
-   * Announces a call that cannot report progress and may take this long. It adds to the duty's limit
-   * until the step ends.
+   * Announces a call that cannot report progress and may take this long. It adds to the duty's
+   * limit until the step ends.
    */
   public void allow(Duration extra) {
     allowance = extra;

@@ -2,17 +2,16 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import java.time.Duration;
-import dev.trivet.internal.Internal;
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
@@ -21,12 +20,11 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.store.Store;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -43,9 +41,9 @@ import org.slf4j.LoggerFactory;
  * written, a copy was damaged, or the disk is new. With a layout, it fetches only those of its own
  * partitions.
  *
- * <p>The duty {@code missing-extents} scans the table of missing extents, is woken when
- * an entry adds to it, and runs the copies on a few virtual threads. An extent that no node
- * supplies is retried with a backoff that doubles up to half a minute.
+ * <p>The duty {@code missing-extents} scans the table of missing extents, is woken when an entry
+ * adds to it, and runs the copies on a few virtual threads. An extent that no node supplies is
+ * retried with a backoff that doubles up to half a minute.
  */
 public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MissingFetcher.class);
@@ -89,7 +87,8 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final Progress progress = new Progress();
   private final Duty duty =
       Duty.named("missing-extents", Schedule.every(ROUND).startingAtOnce())
-          .logging(DutyEvents.failingAs(getMarker("MissingFetcher.a-look-for-missing-extents-failed")))
+          .logging(
+              DutyEvents.failingAs(getMarker("MissingFetcher.a-look-for-missing-extents-failed")))
           .showing(progress)
           .running(this::step);
 
@@ -218,8 +217,6 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     }
   }
 
-
-
   private void step() throws IOException, InterruptedException {
     try {
       round();
@@ -232,10 +229,10 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
 
   private void round() throws IOException, InterruptedException {
     local.tidy(
-() -> {
- progress.note();
- return isClosing;
-});
+        () -> {
+          progress.note();
+          return isClosing;
+        });
     // Read first, so that a snapshot installed meanwhile triggers another comparison.
     long now = asked.get();
     BitSet held = placement.heldPartitions();

@@ -2,14 +2,14 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.state.entry.ExtentId;
 import java.time.Duration;
@@ -21,7 +21,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
@@ -150,7 +149,6 @@ public final class Scrubber implements AutoCloseable {
         "Bytes verified, in the background or on request.",
         readBytes.get());
   }
-
 
   /** Reads each extent that is old enough once. */
   void pass() throws InterruptedException {

@@ -2,16 +2,15 @@ package dev.trivet.extents;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.backup.BackupRuns;
@@ -30,8 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -178,7 +175,6 @@ public final class Sweeper implements AutoCloseable {
           "a round of the sweeper did not end in time");
     }
   }
-
 
   private void sweepDueGarbage() {
     if (++tickCount % TICKS_PER_ROUND == 0) {

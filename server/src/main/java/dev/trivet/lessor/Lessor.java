@@ -2,16 +2,15 @@ package dev.trivet.lessor;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import java.time.Duration;
-import dev.trivet.internal.Internal;
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.log.Command;
@@ -29,6 +28,7 @@ import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.BindableService;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -86,8 +86,8 @@ import org.slf4j.LoggerFactory;
  * <p>Whether a lease exists is read from the table, which follows the applied state. The
  * confirmation guarantees that everything acknowledged before it has been applied.
  *
- * <p>Threads: the duty {@code lease-expiry} fills the table and proposes. Changes arrive on the apply thread, and
- * renewals on any thread.
+ * <p>Threads: the duty {@code lease-expiry} fills the table and proposes. Changes arrive on the
+ * apply thread, and renewals on any thread.
  */
 public final class Lessor implements AppliedListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
@@ -278,7 +278,8 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     }
   }
 
-  private void work(CommandLog known, Leadership leadership) throws InterruptedException, ExecutionException, TimeoutException {
+  private void work(CommandLog known, Leadership leadership)
+      throws InterruptedException, ExecutionException, TimeoutException {
     Member leading = leadership.leader();
     if (leading != null) {
       // Cancels calls to the former leader.
@@ -318,7 +319,8 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   }
 
   /** Waits until all entries of earlier terms are applied, which a confirmed leadership implies. */
-  private void catchUp(CommandLog known) throws InterruptedException, ExecutionException, TimeoutException {
+  private void catchUp(CommandLog known)
+      throws InterruptedException, ExecutionException, TimeoutException {
     var _ = await(known.confirmLeadership());
   }
 

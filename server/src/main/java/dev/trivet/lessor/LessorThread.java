@@ -3,8 +3,6 @@ package dev.trivet.lessor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
@@ -17,8 +15,7 @@ import java.util.function.LongSupplier;
  * @param afterAPause runs retries after a short delay
  * @param waits how the duty's thread waits
  */
-record LessorThread(
-    LongSupplier nanos, Executor afterAPause, Waits waits) {
+record LessorThread(LongSupplier nanos, Executor afterAPause, Waits waits) {
 
   /** Waits for a result. */
   @FunctionalInterface

@@ -2,12 +2,12 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.api.admin.CopyGuard;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Failures;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
-import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
@@ -49,7 +49,8 @@ final class Admissions implements AutoCloseable {
   private final CopyGuard copies;
   private final Store store;
   private final Progress progress = new Progress();
-  private final Duty duty = Duty.named("admissions", Schedule.every(ROUND)).showing(progress).running(this::round);
+  private final Duty duty =
+      Duty.named("admissions", Schedule.every(ROUND)).showing(progress).running(this::round);
 
   Admissions(CommandLog log, Membership membership, CopyGuard copies, Store store) {
     this.copies = copies;

@@ -1,20 +1,20 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.api.ClientApi;
+import dev.trivet.api.frames.FrameHandler;
 import dev.trivet.api.port.ClientPort;
+import dev.trivet.api.port.Served;
 import dev.trivet.api.s3.S3Options;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.scrub.ScrubService;
 import dev.trivet.api.volumes.JournalAppends;
 import dev.trivet.frames.Frames;
+import dev.trivet.internal.Internal;
 import dev.trivet.replicate.server.Replica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import dev.trivet.api.frames.FrameHandler;
-import dev.trivet.api.port.Served;
 import java.util.function.UnaryOperator;
 
 /** The services for clients, and their ports. */
@@ -38,11 +38,26 @@ public final class ApiLayer {
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    * @param aroundAppends wraps the handler of journal appends
    */
-  public static ApiLayer open(NodeContext node, NodeOptions options, PeerLayer below, Duration watchIdle, UnaryOperator<FrameHandler> aroundAppends) {
-    ClientApi api = node.own(ClientApi.open(floors(node, options, below), node.runner(), watchIdle));
+  public static ApiLayer open(
+      NodeContext node,
+      NodeOptions options,
+      PeerLayer below,
+      Duration watchIdle,
+      UnaryOperator<FrameHandler> aroundAppends) {
+    ClientApi api =
+        node.own(ClientApi.open(floors(node, options, below), node.runner(), watchIdle));
     DataLayer data = below.data();
-    api.frames().register(Frames.JOURNAL_APPEND, aroundAppends.apply(new JournalAppends(data.journals().service())));
-    api.monitoring().add(new NodeMetrics(below.replication().replica(), below.storage().fetcher(), data.scrub(), options.tls()));
+    api.frames()
+        .register(
+            Frames.JOURNAL_APPEND,
+            aroundAppends.apply(new JournalAppends(data.journals().service())));
+    api.monitoring()
+        .add(
+            new NodeMetrics(
+                below.replication().replica(),
+                below.storage().fetcher(),
+                data.scrub(),
+                options.tls()));
     api.monitoring().add(data.journals()::addMetrics);
     api.monitoring().add(node.runner()::addMetrics);
     api.monitoring().limitNames(options.metricNameLimit());
@@ -54,10 +69,30 @@ public final class ApiLayer {
     StorageLayer storage = below.storage();
     ReplicationLayer replication = below.replication();
     Replica replica = replication.replica();
-    return new ClientApi.Floors(replica, replica, storage.store(), storage.state()::access, storage.state()::isFull, replica::featureLevel,
-       replication.events(), replication.hub(), replication.lessor(), below.data().extents(), storage.channels(), below.report(), below.recent(),
-       node.identity().clusterId(), node.self(), options.tls().schemes(), options.s3() == null ? 0 : options.s3().port(), options.limits(), options.space().quotaBytes(),
-       options.tokens(), options.accessKeySecret(), replica.clock(), InstantSource.system());
+    return new ClientApi.Floors(
+        replica,
+        replica,
+        storage.store(),
+        storage.state()::access,
+        storage.state()::isFull,
+        replica::featureLevel,
+        replication.events(),
+        replication.hub(),
+        replication.lessor(),
+        below.data().extents(),
+        storage.channels(),
+        below.report(),
+        below.recent(),
+        node.identity().clusterId(),
+        node.self(),
+        options.tls().schemes(),
+        options.s3() == null ? 0 : options.s3().port(),
+        options.limits(),
+        options.space().quotaBytes(),
+        options.tokens(),
+        options.accessKeySecret(),
+        replica.clock(),
+        InstantSource.system());
   }
 
   public ClientApi api() {
@@ -67,13 +102,29 @@ public final class ApiLayer {
   /** Opens the client port, and the S3 port if the options have one. */
   public void serve() throws IOException {
     StorageLayer storage = below.storage();
-    ScrubService scrubs = new ScrubService(below.data().scrub(), storage.channels(), storage.placement()::absentHolders, storage.placement()::isReplaced);
+    ScrubService scrubs =
+        new ScrubService(
+            below.data().scrub(),
+            storage.channels(),
+            storage.placement()::absentHolders,
+            storage.placement()::isReplaced);
     Served served = api.console().addTo(api.served().with(scrubs)).to(options.origins());
-    node.own(new ClientPort(options.bind(options.addresses().client()), options.tls().client(), served)).start();
+    node.own(
+            new ClientPort(
+                options.bind(options.addresses().client()), options.tls().client(), served))
+        .start();
     S3Options s3 = options.s3();
     if (s3 != null) {
       Path spool = node.folder().resolve(DataParts.SPOOL);
-      node.own(new S3Port(api.objects(), api.accessKeys(), s3.domains(), options.tls().client(), spool, api.monitoring())).start(options.bind(s3.address()));
+      node.own(
+              new S3Port(
+                  api.objects(),
+                  api.accessKeys(),
+                  s3.domains(),
+                  options.tls().client(),
+                  spool,
+                  api.monitoring()))
+          .start(options.bind(s3.address()));
     }
   }
 }

@@ -2,9 +2,9 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.log.Asker;
@@ -44,8 +44,9 @@ final class AutoCompaction implements AutoCloseable {
   private final CommandLog log;
   private final Store store;
   private final KeyRetention retention;
-  private final Duty duty = Duty.named("auto-compaction", Schedule.every(Duration.ofSeconds(1)))
-   .running(() -> round(TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+  private final Duty duty =
+      Duty.named("auto-compaction", Schedule.every(Duration.ofSeconds(1)))
+          .running(() -> round(TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
 
   /** The oldest first, and none older than one period. Confined to the duty's thread. */
   private final Deque<Sample> samples = new ArrayDeque<>();

@@ -1,11 +1,10 @@
 package dev.trivet.node;
 
-import org.jspecify.annotations.Nullable;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.cleaner.Cleaner;
 import dev.trivet.cleaner.CleanerPolicy;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.metrics.MetricsPage;
@@ -16,6 +15,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the cleaner on a thread of its own, a quarter of the time at most unless space is short.

@@ -1,12 +1,12 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.api.edge.LeaderWait;
 import dev.trivet.api.scrub.LocalScrub;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.QuorumExtents;
 import dev.trivet.extents.Scrubber;
+import dev.trivet.internal.Internal;
 import dev.trivet.journal.SegmentFiles;
 import dev.trivet.replicate.server.Replica;
 import java.io.IOException;
@@ -21,21 +21,41 @@ import java.util.function.BooleanSupplier;
  * @param journals not started
  */
 @Internal
-public record DataLayer(QuorumExtents extents, ExtentService extentService, Scrubber scrubber, LocalScrub scrub, JournalDuties journals) {
+public record DataLayer(
+    QuorumExtents extents,
+    ExtentService extentService,
+    Scrubber scrubber,
+    LocalScrub scrub,
+    JournalDuties journals) {
 
   /**
    * Opens these parts.
    *
    * @param isReconciled whether the node knows which extents it lacks
    */
-  public static DataLayer open(NodeContext node, StorageLayer storage, Replica replica, BooleanSupplier isReconciled) throws IOException {
+  public static DataLayer open(
+      NodeContext node, StorageLayer storage, Replica replica, BooleanSupplier isReconciled)
+      throws IOException {
     LocalExtents local = storage.localExtents();
     InstantSource clock = InstantSource.system();
-    QuorumExtents extents = new QuorumExtents(local, storage.placement(), isReconciled, clock, new SecureRandom());
+    QuorumExtents extents =
+        new QuorumExtents(local, storage.placement(), isReconciled, clock, new SecureRandom());
     Scrubber scrubber = node.own(new Scrubber(local, isReconciled, clock, new SecureRandom()));
-    LocalScrub scrub = node.own(new LocalScrub(storage.store(), extents, scrubber, node.folder().resolve(DataParts.SCRUB), () -> new LeaderWait().read(replica::readBarrier)));
-    SegmentFiles segments = node.own(SegmentFiles.open(node.folder(), node.self().id(), () -> !storage.disk().usage().isNearlyFull()));
-    JournalDuties journals = node.own(new JournalDuties(replica, storage.store(), storage.channels(), segments, extents));
+    LocalScrub scrub =
+        node.own(
+            new LocalScrub(
+                storage.store(),
+                extents,
+                scrubber,
+                node.folder().resolve(DataParts.SCRUB),
+                () -> new LeaderWait().read(replica::readBarrier)));
+    SegmentFiles segments =
+        node.own(
+            SegmentFiles.open(
+                node.folder(), node.self().id(), () -> !storage.disk().usage().isNearlyFull()));
+    JournalDuties journals =
+        node.own(
+            new JournalDuties(replica, storage.store(), storage.channels(), segments, extents));
     return new DataLayer(extents, new ExtentService(local), scrubber, scrub, journals);
   }
 }

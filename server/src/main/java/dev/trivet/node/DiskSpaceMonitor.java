@@ -2,10 +2,10 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Command;
@@ -59,7 +59,10 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private final SpaceLimits limits;
   private final DiskSpace disk;
   private final Progress progress = new Progress();
-  private final Duty duty = Duty.named("space-watch", Schedule.timeCritical(ROUND)).showing(progress).running(this::round);
+  private final Duty duty =
+      Duty.named("space-watch", Schedule.timeCritical(ROUND))
+          .showing(progress)
+          .running(this::round);
 
   /**
    * No space is reclaimed before this monotonic time, because reclaiming loads the disk heavily.

@@ -2,12 +2,12 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.Internal;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.HolderService;
 import dev.trivet.journal.JournalHolder;
@@ -25,8 +25,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Wires a node's part in the replicated journal, and runs its periodic work. */
 public final class JournalDuties implements AutoCloseable {
@@ -39,8 +37,10 @@ public final class JournalDuties implements AutoCloseable {
   private final JournalHolder holder;
   private final HolderService service;
   private final JournalRecovery recovery;
-  private final Duty duty = Duty.named("journals", Schedule.timeCritical(ROUND))
-.logging(DutyEvents.failingAs(getMarker("JournalDuties.repair-failed"))).running(this::round);
+  private final Duty duty =
+      Duty.named("journals", Schedule.timeCritical(ROUND))
+          .logging(DutyEvents.failingAs(getMarker("JournalDuties.repair-failed")))
+          .running(this::round);
 
   /** The form of 0.3.0. An entry that names a new extent waits for a leader that can check it. */
   @Deprecated
@@ -115,7 +115,6 @@ public final class JournalDuties implements AutoCloseable {
       }
     }
   }
-
 
   void addMetrics(MetricsPage page) {
     page.counter(

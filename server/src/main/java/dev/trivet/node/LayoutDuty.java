@@ -2,12 +2,12 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.Failures;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import com.google.protobuf.TextFormat;
 import dev.trivet.api.admin.MemberReports;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Failures;
+import dev.trivet.duties.Schedule;
 import dev.trivet.layout.Coordinator;
 import dev.trivet.layout.MemberView;
 import dev.trivet.layout.SizeCache;

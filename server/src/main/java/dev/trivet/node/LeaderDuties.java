@@ -2,10 +2,9 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
-import java.util.List;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DropGarbage;
@@ -31,6 +30,7 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -76,9 +76,10 @@ final class LeaderDuties implements AutoCloseable {
   private final SteadyClock clock;
   private final String self;
   private final LifecycleScan lifecycle = new LifecycleScan();
-  private final List<Duty> duties = List.of(
-   Duty.named("session-expiry", Schedule.timeCritical(ROUND)).running(this::expire),
-   Duty.named("object-lifecycle", Schedule.every(ROUND)).running(this::maintainObjects));
+  private final List<Duty> duties =
+      List.of(
+          Duty.named("session-expiry", Schedule.timeCritical(ROUND)).running(this::expire),
+          Duty.named("object-lifecycle", Schedule.every(ROUND)).running(this::maintainObjects));
 
   LeaderDuties(CommandLog log, Store store, SteadyClock clock, String self) {
     this.log = log;
@@ -164,7 +165,6 @@ final class LeaderDuties implements AutoCloseable {
       propose(Command.newBuilder().setDropGarbage(drop).build());
     }
   }
-
 
   private boolean hasBacklog() {
     try (ReadView view = store.view()) {

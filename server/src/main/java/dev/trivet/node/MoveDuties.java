@@ -1,11 +1,11 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.extents.moves.PartitionMoves;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.List;
 
@@ -24,8 +24,12 @@ public final class MoveDuties implements AutoCloseable {
     this.duties =
         List.of(
             Duty.named("placement", Schedule.every(ROUND)).running(placement::refresh),
-Duty.named("partition-filler", Schedule.every(ROUND)).showing(moves.fillProgress()).running(moves::fill),
-Duty.named("stray-sweeper", Schedule.every(ROUND)).showing(moves.sweepProgress()).running(moves::sweep));
+            Duty.named("partition-filler", Schedule.every(ROUND))
+                .showing(moves.fillProgress())
+                .running(moves::fill),
+            Duty.named("stray-sweeper", Schedule.every(ROUND))
+                .showing(moves.sweepProgress())
+                .running(moves::sweep));
   }
 
   public void start() {

@@ -2,67 +2,34 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.metrics.MetricSource;
-import java.util.function.Function;
 import dev.trivet.api.ClientApi;
-import dev.trivet.api.admin.CopyGuard;
-import dev.trivet.api.admin.MemberReports;
-import dev.trivet.api.admin.NodeReportService;
-import dev.trivet.api.edge.LeaderWait;
-import dev.trivet.api.monitor.RecentActivity;
-import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.grpc.PortCredentials;
-import dev.trivet.api.s3.S3Options;
-import dev.trivet.api.s3.S3Port;
-import dev.trivet.api.scrub.LocalScrub;
-import dev.trivet.api.scrub.ScrubService;
-import dev.trivet.api.volumes.JournalAppends;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
-import dev.trivet.extents.ExtentService;
-import dev.trivet.extents.LocalExtents;
-import dev.trivet.extents.MissingFetcher;
-import dev.trivet.extents.QuorumExtents;
-import dev.trivet.extents.Scrubber;
-import dev.trivet.extents.Sweeper;
-import dev.trivet.extents.moves.PartitionMoves;
-import dev.trivet.extents.placement.Placement;
-import dev.trivet.frames.Frames;
-import dev.trivet.journal.SegmentFiles;
-import dev.trivet.lessor.Lessor;
+import dev.trivet.metrics.MetricSource;
 import dev.trivet.node.bootstrap.Bootstrap;
 import dev.trivet.node.bootstrap.BootstrapService;
 import dev.trivet.node.bootstrap.DataDirectory;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.node.bootstrap.Joining;
 import dev.trivet.node.generation.GenerationExchange;
 import dev.trivet.node.generation.GenerationGuard;
 import dev.trivet.node.generation.Generations;
 import dev.trivet.node.recovery.StagedParts;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.PeerChannels;
-import dev.trivet.peer.PeerServer;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
-import dev.trivet.replicate.PendingJoins;
 import dev.trivet.replicate.ReplicaConfig;
-import dev.trivet.replicate.ReplicaObservers;
 import dev.trivet.replicate.server.Replica;
-import dev.trivet.state.StateMachine;
-import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
-import dev.trivet.watch.StoreEvents;
-import dev.trivet.watch.WatchHub;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,7 +82,11 @@ public final class Node implements AutoCloseable {
   /**
    * @param runners creates the node's runner from its handler of fatal errors
    */
-  static Node start(NodeOptions options, @Nullable String rootPassword, Consumer<Throwable> fatalHandler, Function<Consumer<Throwable>, DutyRunner> runners)
+  static Node start(
+      NodeOptions options,
+      @Nullable String rootPassword,
+      Consumer<Throwable> fatalHandler,
+      Function<Consumer<Throwable>, DutyRunner> runners)
       throws IOException, InterruptedException {
     CompletableFuture<Throwable> fatal = new CompletableFuture<>();
     Consumer<Throwable> onFatal = fatalHandler.andThen(fatal::complete);
@@ -130,7 +101,8 @@ public final class Node implements AutoCloseable {
         StagedParts.settle(folder.path(), identity.clusterId());
         DataParts.requireAll(folder.path());
       }
-      NodeContext context = closer.add(new NodeContext(folder.path(), identity, options.trust(), runner, onFatal));
+      NodeContext context =
+          closer.add(new NodeContext(folder.path(), identity, options.trust(), runner, onFatal));
       Node node = new Node(closer, build(context, options, rootPassword, fatal), identity.self());
       // On another thread, because closing waits for the duties.
       var _ = crash.thenRunAsync(node::close, Thread.ofPlatform().name("node-end").daemon()::start);
@@ -152,18 +124,39 @@ public final class Node implements AutoCloseable {
             options, new Bootstrap(options.trust(), file, known, options.initial(), random));
   }
 
-  private static CommandLog build(NodeContext node, NodeOptions options, @Nullable String rootPassword, CompletableFuture<Throwable> fatal)
+  private static CommandLog build(
+      NodeContext node,
+      NodeOptions options,
+      @Nullable String rootPassword,
+      CompletableFuture<Throwable> fatal)
       throws IOException, InterruptedException {
     Path folder = node.folder();
     Identity identity = node.identity();
-    Generations generations = Generations.open(folder, identity.clusterId(), node.self(), node.onFatal());
-    StorageLayer storage = StorageLayer.open(node, StoreOptions.forHeap(Runtime.getRuntime().maxMemory()), DiskSpace.of(folder, options.space().reserveBytes()));
+    Generations generations =
+        Generations.open(folder, identity.clusterId(), node.self(), node.onFatal());
+    StorageLayer storage =
+        StorageLayer.open(
+            node,
+            StoreOptions.forHeap(Runtime.getRuntime().maxMemory()),
+            DiskSpace.of(folder, options.space().reserveBytes()));
     CommitDetector commits = new CommitDetector(storage.localExtents().priority());
-    ReplicationLayer replication = ReplicationLayer.start(node, storage, replicaConfig(node, options, generations), List.of(commits));
+    ReplicationLayer replication =
+        ReplicationLayer.start(
+            node, storage, replicaConfig(node, options, generations), List.of(commits));
     Replica replica = replication.replica();
     DataLayer data = DataLayer.open(node, storage, replica, storage.fetcher()::isReconciled);
-    GenerationExchange exchange = node.own(new GenerationExchange(generations, storage.channels(), replica, replica::featureLevel));
-    PeerLayer peers = PeerLayer.start(node, options, storage, replication, data, List.of(joinService(identity, replication), exchange));
+    GenerationExchange exchange =
+        node.own(
+            new GenerationExchange(
+                generations, storage.channels(), replica, replica::featureLevel));
+    PeerLayer peers =
+        PeerLayer.start(
+            node,
+            options,
+            storage,
+            replication,
+            data,
+            List.of(joinService(identity, replication), exchange));
     exchange.start(node.runner());
     List<MetricSource> metrics = Upkeep.start(node, options, peers);
     ApiLayer clients = ApiLayer.open(node, options, peers, ClientApi.WATCH_IDLE, commits::around);
@@ -176,19 +169,38 @@ public final class Node implements AutoCloseable {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
     clients.serve();
-    LOG.info(getMarker("Node.serves-at"), "{} serves at {}", node.self().name(), node.self().clientAddress());
+    LOG.info(
+        getMarker("Node.serves-at"),
+        "{} serves at {}",
+        node.self().name(),
+        node.self().clientAddress());
     return replica;
   }
 
-  private static ReplicaConfig replicaConfig(NodeContext node, NodeOptions options, Generations generations) {
+  private static ReplicaConfig replicaConfig(
+      NodeContext node, NodeOptions options, Generations generations) {
     Identity identity = node.identity();
-    return new ReplicaConfig(node.folder(), identity.self(), identity.clusterId(), identity.founders(), ELECTION_MIN, ELECTION_MAX,
-        options.bindHost(), node.trust(), identity.initialFeatureLevel(), new GenerationGuard(generations));
+    return new ReplicaConfig(
+        node.folder(),
+        identity.self(),
+        identity.clusterId(),
+        identity.founders(),
+        ELECTION_MIN,
+        ELECTION_MAX,
+        options.bindHost(),
+        node.trust(),
+        identity.initialFeatureLevel(),
+        new GenerationGuard(generations));
   }
 
   private static BootstrapService joinService(Identity identity, ReplicationLayer replication) {
     Replica replica = replication.replica();
-    return new BootstrapService(() -> identity, replica::members, replica::admitting, replication.pendingJoins()::introduced, replica::featureLevel);
+    return new BootstrapService(
+        () -> identity,
+        replica::members,
+        replica::admitting,
+        replication.pendingJoins()::introduced,
+        replica::featureLevel);
   }
 
   /**

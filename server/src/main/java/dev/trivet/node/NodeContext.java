@@ -1,12 +1,12 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.duties.DutyRunner;
+import dev.trivet.internal.Internal;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerTrust;
 import java.nio.file.Path;
 import java.util.function.Consumer;
-import dev.trivet.peer.PeerTrust;
 
 /**
  * What all layers of one node are built with. It owns their parts, and closes them in reverse
@@ -24,7 +24,12 @@ public final class NodeContext implements AutoCloseable {
   /**
    * @param onFatal gets an error after which the node must end
    */
-  public NodeContext(Path folder, Identity identity, PeerTrust trust, DutyRunner runner, Consumer<Throwable> onFatal) {
+  public NodeContext(
+      Path folder,
+      Identity identity,
+      PeerTrust trust,
+      DutyRunner runner,
+      Consumer<Throwable> onFatal) {
     this.folder = folder;
     this.identity = identity;
     this.trust = trust;

@@ -2,18 +2,18 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.grpc.PortCredentials;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.replicate.server.Replica;
+import io.grpc.BindableService;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.grpc.BindableService;
 
 /**
  * A node that serves the other members on its peer port, with all layers below the client API.
@@ -21,7 +21,12 @@ import io.grpc.BindableService;
  * @param report its status, for itself and the others
  */
 @Internal
-public record PeerLayer(StorageLayer storage, ReplicationLayer replication, DataLayer data, NodeReportService report, RecentActivity recent) {
+public record PeerLayer(
+    StorageLayer storage,
+    ReplicationLayer replication,
+    DataLayer data,
+    NodeReportService report,
+    RecentActivity recent) {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
   /**
@@ -29,10 +34,24 @@ public record PeerLayer(StorageLayer storage, ReplicationLayer replication, Data
    *
    * @param joinServices those that also serve nodes which are not members
    */
-  public static PeerLayer start(NodeContext node, NodeOptions options, StorageLayer storage, ReplicationLayer replication, DataLayer data, List<BindableService> joinServices) throws IOException {
+  public static PeerLayer start(
+      NodeContext node,
+      NodeOptions options,
+      StorageLayer storage,
+      ReplicationLayer replication,
+      DataLayer data,
+      List<BindableService> joinServices)
+      throws IOException {
     Replica replica = replication.replica();
-    NodeReportService report = new NodeReportService(replica, data.extents(), storage.disk(), options.isPeerPortOpen(),
-       () -> new NodeReportService.Damage(storage.fetcher().lostCount(), data.scrub().lastReport()));
+    NodeReportService report =
+        new NodeReportService(
+            replica,
+            data.extents(),
+            storage.disk(),
+            options.isPeerPortOpen(),
+            () ->
+                new NodeReportService.Damage(
+                    storage.fetcher().lostCount(), data.scrub().lastReport()));
     report.add(fields -> fields.addAllDuties(node.runner().statuses()));
     RecentActivity recent = new RecentActivity(node.self().name(), InstantSource.system());
     if (options.isPeerPortOpen()) {
@@ -47,9 +66,17 @@ public record PeerLayer(StorageLayer storage, ReplicationLayer replication, Data
             node.trust(),
             node.identity().clusterId(),
             node.self(),
-            List.of(replica.peerService(), replication.lessor().peerService(), data.journals().service(), data.extentService(), data.scrub(), recent, report),
+            List.of(
+                replica.peerService(),
+                replication.lessor().peerService(),
+                data.journals().service(),
+                data.extentService(),
+                data.scrub(),
+                recent,
+                report),
             joinServices,
-            new PeerServer.Framed(data.extentService()::newConnection, PortCredentials::ofPeerPort)));
+            new PeerServer.Framed(
+                data.extentService()::newConnection, PortCredentials::ofPeerPort)));
     data.journals().start(node.runner());
     return new PeerLayer(storage, replication, data, report, recent);
   }

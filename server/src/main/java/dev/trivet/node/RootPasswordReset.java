@@ -2,9 +2,9 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.Duty;
 import dev.trivet.api.auth.Passwords;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.Internal;
@@ -69,7 +69,8 @@ public final class RootPasswordReset {
 
   /** The node's side, which is not started yet. */
   static Duty duty(Path directory, CommandLog log, Store store) {
-    return Duty.named("password-reset", Schedule.every(POLL)).running(new RootPasswordReset(directory, log, store)::serve);
+    return Duty.named("password-reset", Schedule.every(POLL))
+        .running(new RootPasswordReset(directory, log, store)::serve);
   }
 
   /**

@@ -1,19 +1,19 @@
 package dev.trivet.node;
 
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.MemberReports;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.Scrubber;
 import dev.trivet.extents.Sweeper;
 import dev.trivet.extents.moves.PartitionMoves;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.metrics.MetricSource;
 import dev.trivet.node.bootstrap.Joining;
 import dev.trivet.replicate.server.Replica;
 import dev.trivet.store.Store;
 import java.time.InstantSource;
 import java.util.List;
-import dev.trivet.metrics.MetricSource;
 
 /** Starts the duties that no request waits for: those of the leader, and the care of the data. */
 final class Upkeep {
@@ -46,18 +46,31 @@ final class Upkeep {
   private void startForState() {
     node.own(new LeaderDuties(replica, store, replica.clock(), node.self().name())).start(runner);
     runner.start(node.own(RootPasswordReset.duty(node.folder(), replica, store)));
-    node.own(new DiskSpaceMonitor(replica, replica::renewSnapshot, replica::members, store, node.self(), options.space(), storage.disk())).start(runner);
-    AutoCompaction compaction = node.own(new AutoCompaction(replica, store, options.keyRetention()));
+    node.own(
+            new DiskSpaceMonitor(
+                replica,
+                replica::renewSnapshot,
+                replica::members,
+                store,
+                node.self(),
+                options.space(),
+                storage.disk()))
+        .start(runner);
+    AutoCompaction compaction =
+        node.own(new AutoCompaction(replica, store, options.keyRetention()));
     below.report().add(compaction::addTo);
     compaction.start(runner);
   }
 
   private void startForMembers() {
-    CopyGuard copies = CopyGuard.batched(replica, replica, store, storage.channels(), storage.localExtents()::presentAmong);
+    CopyGuard copies =
+        CopyGuard.batched(
+            replica, replica, store, storage.channels(), storage.localExtents()::presentAmong);
     node.own(new Admissions(replica, replica, copies, store)).start(runner);
     MemberReports reports = new MemberReports(storage.channels(), node.self(), below.report());
     node.own(new LayoutDuty(replica, replica, store, reports)).start(runner);
-    node.own(new Joining(node.trust(), node.self(), options.initial(), replica::members)).start(runner);
+    node.own(new Joining(node.trust(), node.self(), options.initial(), replica::members))
+        .start(runner);
   }
 
   private List<MetricSource> startForExtents() {
@@ -70,7 +83,8 @@ final class Upkeep {
     PartitionMoves moves = new PartitionMoves(local, placement, replica, System::nanoTime);
     node.own(new MoveDuties(placement, moves)).start(runner);
     below.report().add(fields -> fields.setMoveError(moves.stallError()));
-    CleanerDuty cleaner = node.own(new CleanerDuty(store, replica, below.data().extents(), storage.disk()));
+    CleanerDuty cleaner =
+        node.own(new CleanerDuty(store, replica, below.data().extents(), storage.disk()));
     cleaner.start(runner);
     return List.of(scrubber::addMetrics, cleaner::addMetrics, moves::addMetrics);
   }

@@ -1,46 +1,33 @@
 package dev.trivet.api;
 
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.node.internal.KeyRetention;
-import dev.trivet.api.port.http.CrossOrigin;
-import java.util.function.UnaryOperator;
-import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.node.bootstrap.Identity;
-import dev.trivet.node.SpaceLimits;
-import dev.trivet.node.NodeTls;
-import dev.trivet.node.NodeOptions;
-import dev.trivet.node.ApiLayer;
-import dev.trivet.node.PeerLayer;
-import dev.trivet.node.DataLayer;
-import dev.trivet.node.ReplicationLayer;
-import dev.trivet.node.StorageLayer;
-import dev.trivet.node.NodeContext;
 import com.google.protobuf.ByteString;
-import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.RequestLimits;
-import dev.trivet.api.etcd.Schemes;
-import dev.trivet.api.monitor.RecentActivity;
-import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.Served;
-import dev.trivet.api.port.grpc.PortCredentials;
+import dev.trivet.api.port.http.CrossOrigin;
 import dev.trivet.api.s3.S3Port;
-import dev.trivet.api.volumes.JournalAppends;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.LocalExtents;
-import dev.trivet.extents.QuorumExtents;
-import dev.trivet.frames.Frames;
-import dev.trivet.journal.SegmentFiles;
 import dev.trivet.lessor.Lessor;
-import dev.trivet.node.JournalDuties;
+import dev.trivet.node.ApiLayer;
+import dev.trivet.node.DataLayer;
+import dev.trivet.node.NodeContext;
+import dev.trivet.node.NodeOptions;
+import dev.trivet.node.NodeTls;
+import dev.trivet.node.PeerLayer;
+import dev.trivet.node.ReplicationLayer;
+import dev.trivet.node.SpaceLimits;
+import dev.trivet.node.StorageLayer;
+import dev.trivet.node.bootstrap.Identity;
+import dev.trivet.node.bootstrap.InitialMember;
+import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.PeerChannels;
-import dev.trivet.peer.PeerServer;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
@@ -49,20 +36,17 @@ import dev.trivet.replicate.server.Replica;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
-import dev.trivet.watch.StoreEvents;
 import dev.trivet.watch.WatchHub;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 
 /** One node of the test cluster: the layers of a real node, without the duties of its upkeep. */
 public final class ApiNode implements AutoCloseable {
@@ -100,7 +84,17 @@ public final class ApiNode implements AutoCloseable {
     node = new NodeContext(directory, identity, PeerTrust.NONE, runner, fatal::add);
     DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(DISK_BYTES, freeBytes.get(), 0));
     StorageLayer storage = StorageLayer.open(node, StoreOptions.DEFAULT, disk);
-    ReplicaConfig config = new ReplicaConfig(directory, self, CLUSTER, voters, Duration.ofMillis(900), Duration.ofMillis(1500), "", PeerTrust.NONE, featureLevel);
+    ReplicaConfig config =
+        new ReplicaConfig(
+            directory,
+            self,
+            CLUSTER,
+            voters,
+            Duration.ofMillis(900),
+            Duration.ofMillis(1500),
+            "",
+            PeerTrust.NONE,
+            featureLevel);
     ReplicationLayer replication = ReplicationLayer.start(node, storage, config, List.of());
     replica = replication.replica();
     DataLayer data = DataLayer.open(node, storage, replica, () -> true);
@@ -115,14 +109,32 @@ public final class ApiNode implements AutoCloseable {
     lessor = replication.lessor();
     extents = data.extents();
     extentService = data.extentService();
-    guard = node.own(new Authentication(tokens, state::access, replica, store, replica.clock(), InstantSource.system())).guard();
+    guard =
+        node.own(
+                new Authentication(
+                    tokens, state::access, replica, store, replica.clock(), InstantSource.system()))
+            .guard();
     channel =
         NettyChannelBuilder.forTarget("dns:///" + self.clientAddress()).usePlaintext().build();
   }
 
   private static NodeOptions options(Path directory, Member self, TokenKind tokens) {
-    return new NodeOptions(self.name(), directory, new InitialMember.Addresses(self.raftAddress(), self.peerAddress(), self.clientAddress()),
-       "127.0.0.1", ClusterSecret.NONE, List.of(), RequestLimits.DEFAULT, SpaceLimits.DEFAULT, NodeTls.NONE, tokens, null, CrossOrigin.ANY, null, ClusterSecret.NONE, new KeyRetention.All());
+    return new NodeOptions(
+        self.name(),
+        directory,
+        new InitialMember.Addresses(self.raftAddress(), self.peerAddress(), self.clientAddress()),
+        "127.0.0.1",
+        ClusterSecret.NONE,
+        List.of(),
+        RequestLimits.DEFAULT,
+        SpaceLimits.DEFAULT,
+        NodeTls.NONE,
+        tokens,
+        null,
+        CrossOrigin.ANY,
+        null,
+        ClusterSecret.NONE,
+        new KeyRetention.All());
   }
 
   /** An S3 port for this node, which the caller starts and closes. */
@@ -153,7 +165,6 @@ public final class ApiNode implements AutoCloseable {
   public int watchCount() {
     return hub.watchCount();
   }
-
 
   @Override
   public void close() throws IOException {

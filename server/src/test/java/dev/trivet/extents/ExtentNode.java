@@ -1,11 +1,11 @@
 package dev.trivet.extents;
 
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.node.bootstrap.Identity;
-import dev.trivet.node.StorageLayer;
-import dev.trivet.node.NodeContext;
 import dev.trivet.api.port.grpc.PortCredentials;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.node.NodeContext;
+import dev.trivet.node.StorageLayer;
+import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.peer.PeerServer;

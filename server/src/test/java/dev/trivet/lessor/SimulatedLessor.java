@@ -1,17 +1,17 @@
 package dev.trivet.lessor;
 
 import dev.trivet.duties.Duty;
-import dev.trivet.store.StoreException;
 import dev.trivet.errors.TrivetException;
-import java.util.concurrent.TimeUnit;
 import dev.trivet.peer.Member;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.store.Store;
+import dev.trivet.store.StoreException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
@@ -80,7 +80,8 @@ public final class SimulatedLessor {
   public void start(CommandLog log) {
     Duty duty = lessor.follow(log);
     long millis = duty.schedule().interval().toMillis();
-    var _ = executor.scheduleWithFixedDelay(() -> step(duty), millis, millis, TimeUnit.MILLISECONDS);
+    var _ =
+        executor.scheduleWithFixedDelay(() -> step(duty), millis, millis, TimeUnit.MILLISECONDS);
   }
 
   private static void step(Duty duty) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Futures;
 import dev.trivet.Ports;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
 import io.grpc.Channel;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class InProcessCluster implements AutoCloseable {
   private final Path directory;
   private final UnaryOperator<NodeOptions> settings;
+  private final Runners runners;
   private final List<InitialMember> founders = new ArrayList<>();
   private final Map<String, InitialMember.Addresses> addresses = new HashMap<>();
   private final Map<String, Future<Node>> nodes = new HashMap<>();
@@ -41,24 +44,37 @@ public final class InProcessCluster implements AutoCloseable {
   private final Map<String, Throwable> fatalErrors = new ConcurrentHashMap<>();
   private final ExecutorService starts = Executors.newCachedThreadPool();
 
+  /** Creates the runner of the node with a name. */
+  interface Runners {
+    Runners REAL = (_, onFatal) -> new DutyRunner(onFatal);
+
+    DutyRunner create(String name, Consumer<Throwable> onFatal);
+  }
+
+  static InProcessCluster withRunners(Path directory, int founderCount, Runners runners) {
+    return new InProcessCluster(directory, founderCount, null, options -> options, runners);
+  }
+
   public InProcessCluster(Path directory, int founderCount) {
-    this(directory, founderCount, null, options -> options);
+    this(directory, founderCount, null, options -> options, Runners.REAL);
   }
 
   /** The settings are applied at each start of a node. */
   public InProcessCluster(Path directory, int founderCount, UnaryOperator<NodeOptions> settings) {
-    this(directory, founderCount, null, settings);
+    this(directory, founderCount, null, settings, Runners.REAL);
   }
 
   InProcessCluster(Path directory, int founderCount, String rootPassword) {
-    this(directory, founderCount, rootPassword, options -> options);
+    this(directory, founderCount, rootPassword, options -> options, Runners.REAL);
   }
 
   private InProcessCluster(
       Path directory,
       int founderCount,
       @Nullable String rootPassword,
-      UnaryOperator<NodeOptions> settings) {
+      UnaryOperator<NodeOptions> settings,
+      Runners runners) {
+    this.runners = runners;
     this.settings = settings;
     this.directory = directory;
     List<String> ports = Ports.free(15).stream().map(port -> "127.0.0.1:" + port).toList();
@@ -112,7 +128,10 @@ public final class InProcessCluster implements AutoCloseable {
                 starts.submit(
                     () ->
                         Node.start(
-                            options, rootPassword, error -> fatalErrors.putIfAbsent(name, error)))))
+                            options,
+                            rootPassword,
+                            error -> fatalErrors.putIfAbsent(name, error),
+                            onFatal -> runners.create(name, onFatal)))))
         .isNull();
   }
 

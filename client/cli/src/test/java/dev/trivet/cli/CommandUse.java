@@ -41,7 +41,7 @@ public final class CommandUse {
         Cli::commandLine);
   }
 
-  String out() {
+  public String out() {
     return out.toString();
   }
 

@@ -1,9 +1,9 @@
 package dev.trivet.api.edge;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.Committed;
 import io.grpc.Context;

@@ -1,16 +1,15 @@
 package dev.trivet.api.edge;
 
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Fails futures that do not complete in time, up to a quarter of a second late. Unlike {@link

@@ -2,12 +2,12 @@ package dev.trivet.api.etcd;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
 import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
@@ -18,17 +18,12 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * etcd's Watch service.
  *
- * <p>Owns the duty {@code watch-ticks}, which sends progress notifications and ends the streams
- * of all services as {@link LeaderRequirement} demands.
+ * <p>Owns the duty {@code watch-ticks}, which sends progress notifications and ends the streams of
+ * all services as {@link LeaderRequirement} demands.
  *
  * <p>Source: etcd API reference, service Watch.
  */
@@ -50,7 +45,8 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
   private final Duty duty =
       Duty.named("watch-ticks", Schedule.timeCritical(TICK))
-          .logging(DutyEvents.failingAs(getMarker("WatchService.telling-watchers-of-progress-failed")))
+          .logging(
+              DutyEvents.failingAs(getMarker("WatchService.telling-watchers-of-progress-failed")))
           .running(this::tick);
 
   /**
@@ -110,14 +106,14 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
 
   private void tick() {
     requirement.tick();
-      if (!streams.isEmpty()) {
-        long now = System.nanoTime();
-        long revision = source.currentRevision();
-        for (WatchStream stream : streams) {
-          stream.tellProgress(revision);
-          stream.notifyIdle(revision, now, idle.toNanos());
-        }
+    if (!streams.isEmpty()) {
+      long now = System.nanoTime();
+      long revision = source.currentRevision();
+      for (WatchStream stream : streams) {
+        stream.tellProgress(revision);
+        stream.notifyIdle(revision, now, idle.toNanos());
       }
+    }
   }
 
   /** Ends the ticks; the streams end with their connections. */

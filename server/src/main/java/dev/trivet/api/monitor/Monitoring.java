@@ -2,12 +2,6 @@ package dev.trivet.api.monitor;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
-import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import dev.trivet.api.audit.AuditInterceptor;
 import dev.trivet.api.audit.AuditLog;
@@ -17,8 +11,13 @@ import dev.trivet.api.metrics.MetricsInterceptor;
 import dev.trivet.api.metrics.RequestMetrics;
 import dev.trivet.api.port.http.HttpCall;
 import dev.trivet.api.port.http.HttpReply;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.metrics.ProcessMetrics;
@@ -43,14 +42,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A node's metrics, history, events and audit log.

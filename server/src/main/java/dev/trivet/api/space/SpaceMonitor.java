@@ -2,8 +2,8 @@ package dev.trivet.api.space;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.Failures;
 import dev.trivet.api.edge.Calls;
+import dev.trivet.duties.Failures;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
@@ -191,7 +191,9 @@ public final class SpaceMonitor implements AutoCloseable {
       return null;
     }
     if (polling.isDone()) {
-      polling = CompletableFuture.runAsync(this::poll, Calls.ASIDE).whenComplete((_, failure) -> Failures.escalateError(failure));
+      polling =
+          CompletableFuture.runAsync(this::poll, Calls.ASIDE)
+              .whenComplete((_, failure) -> Failures.escalateError(failure));
     }
     return polling;
   }

@@ -2,7 +2,6 @@ package dev.trivet.extents.moves;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import java.time.Duration;
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -18,6 +17,7 @@ import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package dev.trivet.extents.moves;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.duties.Progress;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import java.util.concurrent.ExecutionException;

@@ -2,16 +2,16 @@ package dev.trivet.node.bootstrap;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import org.jspecify.annotations.Nullable;
-import java.time.Duration;
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +30,8 @@ public final class Joining implements AutoCloseable {
   private final List<InitialMember> others;
   private final Supplier<List<Member>> members;
   private final Discovery discovery;
-  private final Duty duty = Duty.named("joining", Schedule.every(ROUND).startingAtOnce()).paced(this::step);
+  private final Duty duty =
+      Duty.named("joining", Schedule.every(ROUND).startingAtOnce()).paced(this::step);
 
   /**
    * @param initial the nodes that receive the join request
@@ -68,7 +69,8 @@ public final class Joining implements AutoCloseable {
       return ROUND;
     }
     discovery.close();
-    LOG.debug(getMarker("Joining.is-in-the-configuration"), "{} is in the configuration", self.name());
+    LOG.debug(
+        getMarker("Joining.is-in-the-configuration"), "{} is in the configuration", self.name());
     return null;
   }
 

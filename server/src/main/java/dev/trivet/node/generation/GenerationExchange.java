@@ -2,11 +2,11 @@ package dev.trivet.node.generation;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.recovery.GenerationReport;
@@ -78,7 +78,6 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     observer.onNext(generations.report(request.getSender()));
     observer.onCompleted();
   }
-
 
   void round() throws IOException, InterruptedException {
     Progress now = new Progress(log.leadership().term(), log.appliedIndex());

@@ -1,12 +1,11 @@
 package dev.trivet.replicate.propose;
 
-import dev.trivet.internal.Internal;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
-import java.util.concurrent.ExecutionException;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.proto.log.Command;
@@ -24,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +91,9 @@ public final class GroupCommit implements AutoCloseable {
   private final Set<Flight> flights = ConcurrentHashMap.newKeySet();
   private final BatchLinger batchLinger = new BatchLinger();
   private final LatencyHistogram latency = new LatencyHistogram();
-  private final Duty duty = Duty.named("proposal-timeouts", Schedule.timeCritical(OVERDUE_EVERY)).running(this::awaitCheck);
+  private final Duty duty =
+      Duty.named("proposal-timeouts", Schedule.timeCritical(OVERDUE_EVERY))
+          .running(this::awaitCheck);
 
   /** Whether the event loop is scheduled to check the queue. */
   private final AtomicBoolean isCalled = new AtomicBoolean();

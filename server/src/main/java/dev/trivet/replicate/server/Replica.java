@@ -1,8 +1,8 @@
 package dev.trivet.replicate.server;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.NetworkLoops;
 import dev.trivet.peer.PeerNetwork;
@@ -154,7 +154,12 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   /** Starts the replica, with its duties on the node's runner. */
   @Internal
   public static Replica start(
-      ReplicaConfig config, StateMachine state, PeerNetwork peers, PendingJoins pendingJoins, ReplicaObservers observers, DutyRunner runner)
+      ReplicaConfig config,
+      StateMachine state,
+      PeerNetwork peers,
+      PendingJoins pendingJoins,
+      ReplicaObservers observers,
+      DutyRunner runner)
       throws IOException {
     return start(config, state, peers, pendingJoins, observers, ReplicaTimings.DEFAULT, runner);
   }
@@ -193,7 +198,13 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   private static Replica start(
-      ReplicaConfig config, StateMachine state, PeerNetwork peers, PendingJoins pendingJoins, ReplicaObservers observers, ReplicaTimings replicaTimings, DutyRunner runner)
+      ReplicaConfig config,
+      StateMachine state,
+      PeerNetwork peers,
+      PendingJoins pendingJoins,
+      ReplicaObservers observers,
+      ReplicaTimings replicaTimings,
+      DutyRunner runner)
       throws IOException {
     MembershipListener membership =
         members -> {

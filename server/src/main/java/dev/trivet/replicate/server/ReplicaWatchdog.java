@@ -1,8 +1,8 @@
 package dev.trivet.replicate.server;
 
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.replicate.membership.RemovalDetector;
 import dev.trivet.replicate.ratis.RaftFiles;

@@ -2,26 +2,22 @@ package dev.trivet.replicate.server;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import java.time.Duration;
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.transport.Appenders;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +43,9 @@ final class StalledDiskMonitor implements AutoCloseable {
   private final Function<String, CompletableFuture<Void>> handOver;
   private final Duty duty =
       Duty.named("disk-watch", Schedule.timeCritical(Duration.ofMillis(LOOK_MILLIS)))
-          .logging(DutyEvents.failingAs(getMarker("StalledDisk.a-look-at-this-node-s-disk-was-not-finished")))
+          .logging(
+              DutyEvents.failingAs(
+                  getMarker("StalledDisk.a-look-at-this-node-s-disk-was-not-finished")))
           .running(this::look);
 
   /** The flush index at the last check. */
@@ -76,7 +74,6 @@ final class StalledDiskMonitor implements AutoCloseable {
   public void close() {
     duty.close();
   }
-
 
   private void look() {
     RaftLog log = division.getRaftLog();

@@ -55,7 +55,9 @@ public final class SnapshotSizeTrigger {
       // bytes.
       clear();
       // On another thread, because Ratis takes a lock that is held while a vote is written.
-      var _ = CompletableFuture.runAsync(ask).whenComplete((_, failure) -> Failures.escalateError(failure));
+      var _ =
+          CompletableFuture.runAsync(ask)
+              .whenComplete((_, failure) -> Failures.escalateError(failure));
     }
   }
 

@@ -2,8 +2,10 @@ package dev.trivet.api.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import dev.trivet.api.health.ClusterVerdict.Alarms;
 import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.DutyStatus;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Verdict;
@@ -259,6 +261,32 @@ final class ClusterVerdictTest {
     assertThat(verdict.getLevel()).isEqualTo(expected);
     assertThat(verdict.getFindingsList())
         .allMatch(finding -> finding.getKind() == Finding.Kind.KEY_HISTORY_LARGE);
+  }
+
+  @Test
+  void onlyOverdueDutiesAreAFindingAndOldMembersReportNone() {
+    ClusterStatusResponse.Builder status = status("up up up");
+    DutyStatus.Builder failing =
+        DutyStatus.newBuilder().setState(DutyStatus.State.FAILING).setLastError("IOException");
+    status.getMembersBuilder(0).addDuties(failing.setName("brief"));
+    for (String name : List.of("a", "b", "c", "d", "e")) {
+      status.getMembersBuilder(1).addDuties(failing.setName(name).setIsOverdue(true));
+      failing.setState(DutyStatus.State.STALLED);
+    }
+
+    Verdict verdict = ClusterVerdict.of(status.build(), NO_ALARMS);
+
+    assertThat(verdict.getLevel()).isEqualTo(Level.WARNING);
+    assertThat(verdict.getFindingsList())
+        .singleElement()
+        .satisfies(
+            finding -> {
+              assertThat(finding.getKind()).isEqualTo(Finding.Kind.DUTY_OVERDUE);
+              assertThat(finding.getText())
+                  .isEqualTo(
+                      "Background work on n2 is overdue: a keeps failing (IOException), b has stalled, c has stalled and 2 more");
+              assertThat(finding.getNextStep()).contains("--duties", "n2");
+            });
   }
 
   private static ClusterStatusResponse.Builder spread(String members, String sets) {

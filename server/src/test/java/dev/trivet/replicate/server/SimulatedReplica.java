@@ -1,6 +1,5 @@
 package dev.trivet.replicate.server;
 
-import java.util.concurrent.TimeUnit;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.log.Batch;
@@ -38,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -155,7 +155,8 @@ public final class SimulatedReplica implements CommandLog {
     if (position.index() >= 0) {
       replicated.notifyTermIndexUpdated(position.term(), position.index());
     }
-    var _ = network.scheduleWithFixedDelay(groupCommit::failOverdue, 200, 200, TimeUnit.MILLISECONDS);
+    var _ =
+        network.scheduleWithFixedDelay(groupCommit::failOverdue, 200, 200, TimeUnit.MILLISECONDS);
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -50,6 +51,11 @@ final class ClusterStatusCommand implements Callable<Integer> {
       description = "Wait up to this long for the cluster to be healthy.")
   private long waitSeconds;
 
+  @Option(
+      names = "--duties",
+      description = "List every member's background duties, not only those with a problem.")
+  private boolean listsDuties;
+
   @Override
   public Integer call() throws InterruptedException {
     if (waitSeconds < 0) {
@@ -58,11 +64,33 @@ final class ClusterStatusCommand implements Callable<Integer> {
     }
     try (TrivetClient client = connection.connect()) {
       if (waitSeconds == 0) {
-        print(client.cluster().status());
+        print(fromNewerMember(client.cluster().status()));
       } else {
         awaitWhole(client);
       }
       return 0;
+    }
+  }
+
+  /**
+   * During an upgrade, an old node drops the duties of the new ones. One of those is asked instead,
+   * if it is among the endpoints.
+   */
+  private ClusterStatusResponse fromNewerMember(ClusterStatusResponse status) {
+    Optional<String> endpoint =
+        status.getMembersList().stream()
+            .filter(DutyTable::isHidden)
+            .map(MemberStatus::getClientAddress)
+            .filter(connection.endpoints()::contains)
+            .findFirst();
+    if (endpoint.isEmpty()) {
+      return status;
+    }
+    try (TrivetClient newer = connection.connect(endpoint.get())) {
+      return newer.cluster().status();
+    } catch (TrivetException _) {
+      // The first response is still valid.
+      return status;
     }
   }
 
@@ -118,6 +146,11 @@ final class ClusterStatusCommand implements Callable<Integer> {
     printBackup(status.getBackup());
     if (status.hasStandby()) {
       StandbyCommand.describe(status.getStandby()).forEach(output::line);
+    }
+    if (listsDuties) {
+      DutyTable.printAll(status, output);
+    } else {
+      DutyTable.printProblems(status, output);
     }
     printVerdict(status);
   }

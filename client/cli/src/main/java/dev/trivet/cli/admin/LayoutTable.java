@@ -97,7 +97,7 @@ final class LayoutTable {
     return Math.ceilDiv(100 * partitions, PARTITIONS) + "%";
   }
 
-  private static String time(long seconds) {
+  static String time(long seconds) {
     if (seconds < 120) {
       return seconds + " s";
     }

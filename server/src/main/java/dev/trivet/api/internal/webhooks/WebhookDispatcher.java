@@ -2,14 +2,12 @@ package dev.trivet.api.internal.webhooks;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.duties.DutyEvents;
-import dev.trivet.duties.Schedule;
-import dev.trivet.duties.DutyRunner;
-import dev.trivet.duties.Duty;
-import java.util.concurrent.ConcurrentHashMap;
-import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.blobs.ObjectStore;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyEvents;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.ClusterSecret;
@@ -21,17 +19,10 @@ import dev.trivet.store.Store;
 import io.grpc.BindableService;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A node's webhooks. Owns the duty {@code webhooks}, which looks for new ones every second and
@@ -60,7 +51,11 @@ public final class WebhookDispatcher implements MetricSource, AutoCloseable {
    * @param status must work without a quorum
    */
   public WebhookDispatcher(
-      CommandLog log, Store store, ClusterSecret secret, Supplier<ClusterStatusResponse> status, DutyRunner runner) {
+      CommandLog log,
+      Store store,
+      ClusterSecret secret,
+      Supplier<ClusterStatusResponse> status,
+      DutyRunner runner) {
     this.runner = runner;
     this.cipher = new TargetCipher(secret, new SecureRandom());
     this.node = new DeliveryContext(log, store, new HttpSender(cipher, REQUEST_TIMEOUT), status);

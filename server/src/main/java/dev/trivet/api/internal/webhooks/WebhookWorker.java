@@ -2,18 +2,13 @@ package dev.trivet.api.internal.webhooks;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
 import dev.trivet.duties.Schedule;
-import dev.trivet.duties.Duty;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
-import dev.trivet.store.StoreException;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The duty of one webhook. It ends when the webhook is gone. */
 final class WebhookWorker {
