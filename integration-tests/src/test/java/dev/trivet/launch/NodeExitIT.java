@@ -65,10 +65,7 @@ final class NodeExitIT {
     command.addAll(List.of(Failing.class.getName(), way));
     Path log = directory.resolve("log");
     Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       assertThat(process.waitFor(PATIENCE)).as("has exited").isTrue();
       assertThat(Files.readString(log)).contains(line);

@@ -102,7 +102,7 @@ final class DutyHealth {
   }
 
   synchronized DutyStatus status() {
-    State state = state();
+    State state = state(clock.runningNanos());
     return DutyStatus.newBuilder()
         .setName(duty.name())
         .setState(state)
@@ -119,11 +119,11 @@ final class DutyHealth {
   }
 
   @GuardedBy("this")
-  private State state() {
+  private State state(long now) {
     if (hasCrashed) {
       return State.CRASHED;
     }
-    if (isInStep && isStalled()) {
+    if (isInStep && isStalled(now)) {
       return State.STALLED;
     }
     if (consecutiveFailures > 0) {
@@ -133,8 +133,7 @@ final class DutyHealth {
   }
 
   @GuardedBy("this")
-  private boolean isStalled() {
-    long now = clock.runningNanos();
+  private boolean isStalled(long now) {
     long count = duty.progress().count();
     if (count != progressCount) {
       progressCount = count;

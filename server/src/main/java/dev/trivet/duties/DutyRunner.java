@@ -139,7 +139,13 @@ public final class DutyRunner {
   }
 
   boolean excuses(Throwable failure) {
-    return Failures.isUnavailability(failure) && isUnavailabilityExcused.getAsBoolean();
+    try {
+      return Failures.isUnavailability(failure) && isUnavailabilityExcused.getAsBoolean();
+    } catch (RuntimeException e) {
+      // A node that cannot tell its role has no excuse, but that is not fatal.
+      failure.addSuppressed(e);
+      return false;
+    }
   }
 
   void fail(Throwable fatal) {

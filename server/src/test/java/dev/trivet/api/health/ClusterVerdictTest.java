@@ -2,7 +2,6 @@ package dev.trivet.api.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import dev.trivet.api.health.ClusterVerdict.Alarms;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.DutyStatus;
@@ -12,6 +11,7 @@ import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
