@@ -35,7 +35,7 @@ final class NodeExitIT {
     Path damaged = classes.resolve("dev/trivet/node/AutoCompaction$Sample.class");
     Files.createDirectories(damaged.getParent());
     Files.writeString(damaged, "not a class");
-    List<String> flags = List.of(QUICK_START, "-Xshare:off", "-Xbootclasspath/a:" + classes);
+    List<String> flags = List.of(QUICK_START, "-XX:AOTMode=off", "-Xbootclasspath/a:" + classes);
     try (LocalCluster cluster = LocalCluster.at(directory, 1, flags)) {
       NodeProcess node = cluster.nodes().getFirst();
 
