@@ -4,13 +4,16 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** The layers of docs/design/architecture.md. A broken rule prints its reason. */
-@AnalyzeClasses(packages = "dev.trivet", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "dev.trivet",
+    importOptions = {ImportOption.DoNotIncludeTests.class, LayeringTest.Handwritten.class})
 final class LayeringTest {
   @ArchTest static final ArchTests scheduling = ArchTests.in(SchedulingRules.class);
 
@@ -130,4 +133,12 @@ final class LayeringTest {
           .orShould()
           .callMethod(System.class, "getProperty", String.class)
           .because("the same log must make the same rows on every node");
+
+  /** Leaves out the generated messages, whose import would take most of this test's time. */
+  static final class Handwritten implements ImportOption {
+    @Override
+    public boolean includes(Location location) {
+      return !location.contains("/dev/trivet/proto/");
+    }
+  }
 }

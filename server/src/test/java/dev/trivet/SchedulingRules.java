@@ -37,6 +37,7 @@ final class SchedulingRules {
           "AuthBootstrap",
           "Bootstrap",
           "CatchUpAppender",
+          "CleanerDuty",
           "ClusterService",
           "CommitPriority",
           "CopyGuard",

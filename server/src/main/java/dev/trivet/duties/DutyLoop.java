@@ -15,6 +15,9 @@ import org.slf4j.Logger;
  * <p>Confined to the duty's thread, except for {@link #status}.
  */
 final class DutyLoop {
+  /** A duty that fails and succeeds in turns logs the same cause at most this often. */
+  private static final Duration QUIET = Duration.ofMinutes(1);
+
   private final Duty duty;
   private final DutyRunner runner;
   private final Logger log;
@@ -23,6 +26,11 @@ final class DutyLoop {
 
   /** The consecutive failures. */
   private long failures;
+
+  /** The cause that was logged last, and when. */
+  private String loggedCause = "";
+
+  private long loggedNanos;
 
   DutyLoop(Duty duty, DutyRunner runner, Logger log) {
     this.log = log;
@@ -89,7 +97,7 @@ final class DutyLoop {
   private Duration backOff(Throwable failure) {
     String cause = Failures.name(failure);
     failures = health.failed(cause, runner.excuses(failure));
-    if (!outage.failed(cause)) {
+    if (!isNews(cause)) {
       log.debug("duty {} failed again", duty.name(), failure);
     } else if (Failures.isExpected(failure)) {
       log.info(
@@ -101,5 +109,16 @@ final class DutyLoop {
       log.warn(duty.events().failed(), "duty {} failed, and will be retried", duty.name(), failure);
     }
     return duty.schedule().backoff(failures);
+  }
+
+  private boolean isNews(String cause) {
+    long now = runner.clock().nanos();
+    if ((cause.equals(loggedCause) && now - loggedNanos < QUIET.toNanos())
+        || !outage.failed(cause)) {
+      return false;
+    }
+    loggedCause = cause;
+    loggedNanos = now;
+    return true;
   }
 }

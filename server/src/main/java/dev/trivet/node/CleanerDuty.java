@@ -4,6 +4,7 @@ import dev.trivet.cleaner.Cleaner;
 import dev.trivet.cleaner.CleanerPolicy;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
@@ -15,7 +16,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the cleaner on a thread of its own, a quarter of the time at most unless space is short.
@@ -30,18 +30,12 @@ final class CleanerDuty implements AutoCloseable {
 
   private final Cleaner cleaner;
   private final ExtentStorage extents;
-  private final Duty duty = Duty.named("cleaner", Schedule.every(POLL)).paced(this::work);
+  private final Progress progress = new Progress();
+  private final Duty duty =
+      Duty.named("cleaner", Schedule.every(POLL)).showing(progress).running(this::work);
 
   /** Held during a step, which must not outlive the store. */
   private final Semaphore stepping = new Semaphore(1);
-
-  /** The rest since the last step; null if there is none. Confined to the duty's thread. */
-  private @Nullable Rest rest;
-
-  /** How much longer than planned the cleaner has rested. Confined to the duty's thread. */
-  private long restedNanos;
-
-  private record Rest(long beganNanos, long lengthNanos) {}
 
   CleanerDuty(Store store, CommandLog log, ExtentStorage extents, DiskSpace disk) {
     this.extents = extents;
@@ -64,31 +58,24 @@ final class CleanerDuty implements AutoCloseable {
     stepping.release();
   }
 
-  /** Takes one step of the cleaner, and returns the pause before the next. */
-  private Duration work() throws InterruptedException {
-    endRest();
+  /**
+   * Works until nothing is due, so that a pass which always fails midway never counts as a success.
+   */
+  private void work() throws InterruptedException {
     long began = System.nanoTime();
-    if (!step()) {
-      restedNanos = 0;
-      return POLL;
-    }
-    if (cleaner.isUrgent()) {
-      return Duration.ZERO;
-    }
-    long ended = System.nanoTime();
-    long restNanos = Math.min(REST_PER_WORK * (ended - began), MAX_REST_NANOS);
-    rest = new Rest(ended, restNanos);
-    return Duration.ofNanos(Math.max(0, restNanos - restedNanos));
-  }
-
-  private void endRest() {
-    Rest last = rest;
-    rest = null;
-    if (last != null) {
-      extents.giveWay();
-      // Giving way counts as rest, or the cleaner would fall behind a busy database.
-      long surplusNanos = System.nanoTime() - last.beganNanos() - last.lengthNanos();
-      restedNanos = Math.clamp(restedNanos + surplusNanos, 0, MAX_REST_NANOS);
+    long restedNanos = 0;
+    while (step()) {
+      progress.note();
+      if (!cleaner.isUrgent()) {
+        long ended = System.nanoTime();
+        long restNanos = Math.min(REST_PER_WORK * (ended - began), MAX_REST_NANOS);
+        TimeUnit.NANOSECONDS.sleep(restNanos - restedNanos);
+        extents.giveWay();
+        // Giving way counts as rest, or the cleaner would fall behind a busy database.
+        restedNanos =
+            Math.clamp(restedNanos + System.nanoTime() - ended - restNanos, 0, MAX_REST_NANOS);
+      }
+      began = System.nanoTime();
     }
   }
 

@@ -93,6 +93,21 @@ final class DutyRunnerTest {
   }
 
   @Test
+  void aDutyThatFailsInTurnsDoesNotFloodTheLog() {
+    DutyLoop loop = failing(USUAL);
+
+    for (int second = 0; second < 100; second++) {
+      failure = second % 2 == 0 ? new IOException() : null;
+      pauses(loop, 1);
+    }
+
+    assertThat(logged)
+        .map(SubstituteLoggingEvent::getLevel)
+        .filteredOn(level -> level != Level.DEBUG)
+        .containsExactly(Level.WARN, Level.INFO, Level.WARN, Level.INFO);
+  }
+
+  @Test
   void aFailureNeverDelaysATimeCriticalDuty() {
     assertThat(pauses(failing(Schedule.timeCritical(SECOND)), 100)).containsOnly(1L);
   }
