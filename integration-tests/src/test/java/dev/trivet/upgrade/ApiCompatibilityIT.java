@@ -24,7 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs compiled against a release's jars must link against today's. */
+/**
+ * Programs compiled against a release's jars must link against today's. Unlike {@link
+ * PublicTypesTest}, this builds the releases, and so compares every method of the generated
+ * classes.
+ */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ApiCompatibilityIT {
@@ -44,7 +48,7 @@ final class ApiCompatibilityIT {
   @ParameterizedTest
   @EnumSource(names = "V0_3", mode = EnumSource.Mode.EXCLUDE)
   void theEarlierReleasesAreBinaryCompatible(Release release) throws Exception {
-    assertCompatible(release, CLIENT_JARS);
+    assertCompatible(release, release.compareTo(Release.V0_3) < 0 ? CLIENT_JARS : ALL_JARS);
   }
 
   /** Classes have moved between jars, so the jars are compared as one set. */
@@ -67,10 +71,16 @@ final class ApiCompatibilityIT {
         .contains("dev.trivet.client.TrivetClient", "dev.trivet.errors.ErrorCode");
     List<JApiClass> broken =
         classes.stream()
-            .filter(type -> !PublicTypes.mayChange(type.getFullyQualifiedName()))
+            .filter(type -> isPromised(type.getFullyQualifiedName()))
             .filter(type -> !type.isBinaryCompatible())
             .toList();
     assertThat(broken.size()).as(() -> report(broken)).isZero();
+  }
+
+  /** The lists name a generated class only if it is a message, an enum or a service. */
+  private static boolean isPromised(String name) {
+    return PublicTypes.isReleased(name)
+        || (name.startsWith("dev.trivet.proto.") && !name.contains(".internal."));
   }
 
   private static String report(List<JApiClass> broken) {

@@ -4,14 +4,16 @@ import dev.trivet.state.cluster.FeatureLevel;
 
 /** The released versions, whose programs and stored data must keep working. */
 public enum Release {
-  V0_1("542c8b9e", 0),
-  V0_2("7730cef0", FeatureLevel.EXTENDED_STORAGE),
-  V0_3("d611d8b1", FeatureLevel.LAYOUT);
+  V0_1("0.1.0", "542c8b9e", 0),
+  V0_2("0.2.0", "7730cef0", FeatureLevel.EXTENDED_STORAGE),
+  V0_3("0.3.0", "d611d8b1", FeatureLevel.LAYOUT);
 
+  final String version;
   final String commit;
   final int featureLevel;
 
-  Release(String commit, int featureLevel) {
+  Release(String version, String commit, int featureLevel) {
+    this.version = version;
     this.commit = commit;
     this.featureLevel = featureLevel;
   }

@@ -2,6 +2,7 @@ package dev.trivet.state.cluster;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
@@ -47,7 +48,7 @@ public final class FeatureLevel {
   public static final int LARGE_DATA = 7;
 
   /** The commands, fields and rules of version 0.5. */
-  public static final int VERSION_0_5 = 8;
+  @Internal public static final int VERSION_0_5 = 8;
 
   /** The highest level that this build supports. */
   public static final int HIGHEST = VERSION_0_5;
