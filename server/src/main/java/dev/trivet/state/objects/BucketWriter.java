@@ -9,6 +9,7 @@ import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.BucketRecordOrBuilder;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
@@ -122,7 +123,9 @@ final class BucketWriter {
     if (bucket.getVersioning() != Versioning.UNVERSIONED) {
       return add(
           key,
-          Manifest.newBuilder().setIsDeleteMarker(true),
+          Manifest.newBuilder()
+              .setIsDeleteMarker(true)
+              .setIsExpiryMarker(isExpiry && FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_5),
           ByteString.EMPTY,
           isExpiry ? ObjectEvent.EXPIRE_MARKER : ObjectEvent.DELETE_MARKER);
     }

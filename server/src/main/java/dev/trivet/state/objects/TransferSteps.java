@@ -11,7 +11,9 @@ import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
+import org.jspecify.annotations.Nullable;
 
 /** Applies a {@link TransferStep}. On an exception the caller must roll back. */
 @Internal
@@ -44,11 +46,11 @@ public final class TransferSteps {
       return Uploads.create(context, step.getCreateUpload(), user, step.getResumeToken());
     }
     if (step.hasSource()) {
-      Manifest latest = Versions.find(context.rows(), name.getBucket(), name.getKey(), "");
+      Manifest latest = undoExpiry(context, name);
       if (latest != null && latest.getImportedFrom().equals(step.getSource())) {
         return ObjectResult.newBuilder().setManifest(latest).build();
       }
-      if ((latest == null ? 0 : latest.getVersion()) != step.getFollowsVersion()) {
+      if (isWrittenSince(context, latest, step.getFollowsVersion())) {
         throw ErrorCode.PRECONDITION_FAILED.exception(
             "the key was written in Trivet during the import");
       }
@@ -73,6 +75,32 @@ public final class TransferSteps {
     BucketWriter bucket = BucketWriter.open(context, name.getBucket());
     bucket.rewrite(name.getKey(), version.build());
     return bucket.result().setManifest(version).build();
+  }
+
+  /**
+   * Removes the marker with which a lifecycle rule expired a key, and returns what is then latest.
+   */
+  private static @Nullable Manifest undoExpiry(EntryContext context, ObjectName name) {
+    Manifest latest = Versions.find(context.rows(), name.getBucket(), name.getKey(), "");
+    // A restore can bring such a marker into a cluster of a lower level.
+    if (latest == null
+        || !latest.getIsExpiryMarker()
+        || FeatureLevel.in(context.rows()) < FeatureLevel.VERSION_0_5) {
+      return latest;
+    }
+    BucketWriter bucket = BucketWriter.open(context, name.getBucket());
+    bucket.remove(name.getKey(), latest);
+    bucket.save();
+    return Versions.find(context.rows(), name.getBucket(), name.getKey(), "");
+  }
+
+  /** From level 8 on, the removal of versions is no write, because lifecycle rules do that. */
+  private static boolean isWrittenSince(
+      EntryContext context, @Nullable Manifest latest, long seenVersion) {
+    long version = latest == null ? 0 : latest.getVersion();
+    return FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_5
+        ? Long.compareUnsigned(version, seenVersion) > 0
+        : version != seenVersion;
   }
 
   private static Manifest addVersion(EntryContext context, TransferStep step) {
