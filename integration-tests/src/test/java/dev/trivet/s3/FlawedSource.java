@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * names its flaw, and all have the same content.
  */
 final class FlawedSource implements AutoCloseable {
-  static final byte[] CONTENT = InProcessNode.randomBytes(1_000);
+  static final byte[] CONTENT = InProcessNode.randomBytes(300_000);
 
   private static final List<String> KEYS =
       List.of("plain", "breaks-off", "damaged", "opaque-etag", "forbidden");
@@ -64,22 +64,27 @@ final class FlawedSource implements AutoCloseable {
     methods.add(exchange.getRequestMethod());
     String query = exchange.getRequestURI().getQuery();
     String key = exchange.getRequestURI().getPath().replaceFirst(".*/", "");
+    exchange
+        .getResponseHeaders()
+        .add("x-amz-meta-city", new String("Köln".getBytes(UTF_8), ISO_8859_1));
     if (query != null) {
       String document = query.contains("list-type") ? listing() : DOCUMENTS.get(query);
       send(
           exchange,
           document == null ? 501 : 200,
           requireNonNullElse(document, "<Error/>").getBytes(UTF_8));
-    } else if (exchange.getRequestMethod().equals("HEAD")) {
-      exchange
-          .getResponseHeaders()
-          .add("x-amz-meta-city", new String("Köln".getBytes(UTF_8), ISO_8859_1));
+    } else if (key.equals("forbidden") || exchange.getRequestMethod().equals("HEAD")) {
       exchange.sendResponseHeaders(key.equals("forbidden") ? 403 : 200, -1);
     } else if (exchange.getRequestHeaders().containsKey("Range")) {
-      exchange.getResponseHeaders().add("Content-Range", "bytes 400-999/1000");
-      send(exchange, 206, Arrays.copyOfRange(CONTENT, 400, 1_000));
+      exchange.getResponseHeaders().add("Content-Range", "bytes 400-299999/300000");
+      send(exchange, 206, Arrays.copyOfRange(CONTENT, 400, CONTENT.length));
+    } else if (key.equals("breaks-off")) {
+      exchange.sendResponseHeaders(200, CONTENT.length);
+      exchange.getResponseBody().write(CONTENT, 0, 400);
+      exchange.getResponseBody().flush();
+      throw new IOException("this makes the server close the connection");
     } else {
-      send(exchange, 200, key.equals("breaks-off") ? Arrays.copyOf(CONTENT, 400) : CONTENT);
+      send(exchange, 200, CONTENT);
     }
   }
 
@@ -92,7 +97,7 @@ final class FlawedSource implements AutoCloseable {
             case "opaque-etag" -> "opaque";
             default -> HexFormat.of().formatHex(Hashes.md5().digest(CONTENT));
           };
-      xml.append("<Contents><Key>%s</Key><ETag>%s</ETag><Size>1000</Size>".formatted(key, etag))
+      xml.append("<Contents><Key>%s</Key><ETag>%s</ETag><Size>300000</Size>".formatted(key, etag))
           .append("<LastModified>2020-01-01T00:00:00Z</LastModified></Contents>");
     }
     return xml + "</ListBucketResult>";

@@ -132,7 +132,7 @@ final class InProcessNode implements AutoCloseable {
   }
 
   /** Older versions of MinIO require this header with some settings, and the SDK omits it. */
-  private static final class ContentMd5 implements ExecutionInterceptor {
+  static final class ContentMd5 implements ExecutionInterceptor {
     @Override
     public SdkHttpRequest modifyHttpRequest(
         Context.ModifyHttpRequest context, ExecutionAttributes attributes) {

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -47,7 +48,8 @@ record SampleBucket(S3Client s3, String name) {
         put -> put.bucket(name).versioningConfiguration(config -> config.status(status)));
   }
 
-  void putInParts(String key, int... sizes) {
+  /** Returns the version id, if the server sends one. */
+  @Nullable String putInParts(String key, int... sizes) {
     String id =
         s3.createMultipartUpload(
                 create -> create.bucket(name).key(key).contentType("a/b").tagging("in=parts"))
@@ -62,9 +64,14 @@ record SampleBucket(S3Client s3, String name) {
               .eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
     }
-    s3.completeMultipartUpload(
-        complete ->
-            complete.bucket(name).key(key).uploadId(id).multipartUpload(all -> all.parts(parts)));
+    return s3.completeMultipartUpload(
+            complete ->
+                complete
+                    .bucket(name)
+                    .key(key)
+                    .uploadId(id)
+                    .multipartUpload(all -> all.parts(parts)))
+        .versionId();
   }
 
   /**

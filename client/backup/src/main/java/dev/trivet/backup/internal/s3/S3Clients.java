@@ -59,12 +59,16 @@ public final class S3Clients {
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
                             .maxAttempts(ATTEMPTS)
                             .build()))
-        .httpClientBuilder(
-            UrlConnectionHttpClient.builder()
-                .tlsTrustManagersProvider(trust)
-                .connectionTimeout(Duration.ofSeconds(10))
-                .socketTimeout(Duration.ofSeconds(60))
-                .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false)))
+        .httpClientBuilder(http(trust))
         .build();
+  }
+
+  /** The HTTP client of {@link #create}. */
+  public static UrlConnectionHttpClient.Builder http(@Nullable TlsTrustManagersProvider trust) {
+    return UrlConnectionHttpClient.builder()
+        .tlsTrustManagersProvider(trust)
+        .connectionTimeout(Duration.ofSeconds(10))
+        .socketTimeout(Duration.ofSeconds(60))
+        .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false));
   }
 }

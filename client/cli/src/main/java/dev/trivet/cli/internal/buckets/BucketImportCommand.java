@@ -39,7 +39,10 @@ import picocli.CommandLine.Parameters;
     })
 final class BucketImportCommand implements Callable<Integer> {
   private static final int FEATURE_LEVEL = 7;
+  private static final int EXPIRY_MARKERS_LEVEL = 8;
   private static final int MAX_PARALLEL = 32;
+  private static final int MIN_PAGE_SIZE = 10;
+  private static final int MAX_PAGE_SIZE = 1_000;
   private static final long STATUS_SECONDS = 10;
 
   @Mixin private final Connection connection = new Connection();
@@ -94,11 +97,24 @@ final class BucketImportCommand implements Callable<Integer> {
       description = "Copy this many keys at a time, up to 32 (default: ${DEFAULT-VALUE}).")
   private int parallel;
 
+  @Option(
+      names = "--page-size",
+      paramLabel = "N",
+      defaultValue = "1000",
+      description =
+          "List this many entries at a time, from 10 to 1000 (default: ${DEFAULT-VALUE}).")
+  private int pageSize;
+
   @Override
   public Integer call() {
     if (parallel < 1 || parallel > MAX_PARALLEL) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--parallel must be from 1 to " + MAX_PARALLEL + ", got " + parallel);
+    }
+    if (pageSize < MIN_PAGE_SIZE || pageSize > MAX_PAGE_SIZE) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--page-size must be from %d to %d, got %d"
+              .formatted(MIN_PAGE_SIZE, MAX_PAGE_SIZE, pageSize));
     }
     List<String> named =
         buckets.stream()
@@ -123,9 +139,19 @@ final class BucketImportCommand implements Callable<Integer> {
         throw ErrorCode.SOURCE_UNUSABLE.exception(
             "the source lists no buckets for this access key");
       }
+      ImportOptions options =
+          new ImportOptions(
+              parallel,
+              pageSize,
+              deletes,
+              onlyCurrent,
+              isQuick,
+              ignoresEtags,
+              isDryRun,
+              level >= EXPIRY_MARKERS_LEVEL);
       long failed = 0;
       for (String bucket : all) {
-        ImportSummary done = importBucket(source, bucket, client.blobs());
+        ImportSummary done = importBucket(source, bucket, client.blobs(), options);
         output.show(() -> done, () -> List.of(done.getBucket()), () -> output.line(counts(done)));
         printNotes(done);
         failed += done.getFailed();
@@ -153,7 +179,8 @@ final class BucketImportCommand implements Callable<Integer> {
     return new S3Storage.Endpoint(uri, key.region(), key.id(), key.secret());
   }
 
-  private ImportSummary importBucket(S3Source source, String bucket, Blobs blobs) {
+  private ImportSummary importBucket(
+      S3Source source, String bucket, Blobs blobs, ImportOptions options) {
     try (ProgressBar progress = ProgressBar.onTerminal();
         ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
@@ -163,18 +190,20 @@ final class BucketImportCommand implements Callable<Integer> {
           new ImportReport(newName.isEmpty() ? bucket : newName, messages, progress::counting);
       var _ =
           timer.scheduleWithFixedDelay(
-              () -> messages.accept(counts(report.summary()) + " so far"),
+              () -> messages.accept(status(report) + " so far"),
               STATUS_SECONDS,
               STATUS_SECONDS,
               TimeUnit.SECONDS);
-      BucketImport.run(
-          source,
-          bucket,
-          blobs,
-          new ImportOptions(parallel, deletes, onlyCurrent, isQuick, ignoresEtags, isDryRun),
-          report);
+      BucketImport.run(source, bucket, blobs, options, report);
       return report.summary();
     }
+  }
+
+  private String status(ImportReport report) {
+    long listed = report.listed();
+    return listed == 0
+        ? counts(report.summary())
+        : report.summary().getBucket() + ": this listing has shown " + listed + " entries";
   }
 
   private String counts(ImportSummary summary) {

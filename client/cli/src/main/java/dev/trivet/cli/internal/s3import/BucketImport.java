@@ -6,18 +6,22 @@ import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.blobs.ObjectLock;
 import dev.trivet.proto.blobs.Versioning;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * Imports the objects of one bucket by merging the two listings. One thread lists, and hands the
- * keys to workers.
+ * Imports the objects of one bucket by merging the source's {@link Inventory} with Trivet's
+ * listing. One thread does that, and hands the keys to workers.
  */
 public final class BucketImport {
-  /** A key with more versions is copied by the listing thread, so that only one is in memory. */
-  private static final int MANY_VERSIONS = 200;
+  /** A key with more entries is copied by the merging thread, so that only one is in memory. */
+  private static final int MANY_ENTRIES = 600;
 
   /** Errors after which other buckets can still be imported. */
   private static final Set<ErrorCode> OF_ONE_BUCKET =
@@ -30,9 +34,6 @@ public final class BucketImport {
   private final KeyImport keys;
   private final Workers workers;
   private final ObjectListing stored;
-
-  /** The greatest key that the source has listed; {@code stored} is positioned after it. */
-  private String position = "";
 
   private BucketImport(KeyImport keys, Workers workers) {
     this.keys = keys;
@@ -47,25 +48,39 @@ public final class BucketImport {
   public static void run(
       S3Source source, String bucket, Blobs blobs, ImportOptions options, ImportReport report) {
     try {
-      // The SDK would take some other names for the addresses of Amazon's services.
       if (!bucket.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,254}")) {
         throw new IOException("this is not the name of a bucket");
       }
       SettingsImport settings = new SettingsImport(source, bucket, options, report);
+      Instant start = settings.connect();
       Versioning versioning = settings.versioning();
-      SourceListing listing =
-          new SourceListing(source, bucket, versioning != Versioning.UNVERSIONED);
+      ObjectLock lock = settings.objectLock();
+      SourceBucket from =
+          new SourceBucket(source, bucket, versioning != Versioning.UNVERSIONED, lock != null);
       TargetBucket target =
           TargetBucket.open(blobs, report.summary().getBucket(), !options.isDryRun());
-      settings.copyBeforeObjects(target);
+      settings.copyBeforeObjects(target, lock);
       settings.reportUnsupported();
-      try (Workers workers = new Workers(options.parallel())) {
-        new BucketImport(new KeyImport(listing, target, options, report), workers).merge();
+      // The rules of an earlier import must not expire again what the source keeps by now. In a new
+      // bucket the rules come last, so that they expire no version before its successors arrive.
+      boolean copiesRulesFirst = options.toleratesExpiry() && target.wasInUse();
+      if (copiesRulesFirst) {
+        settings.copyLifecycle(target);
       }
-      if (listing.hasVersions() && !options.isDryRun()) {
+      try (Inventory inventory = new Inventory(from, options.pageSize(), report)) {
+        ListingCheck check = new ListingCheck(from, inventory.take(), start);
+        try (Workers workers = new Workers(options.parallel())) {
+          new BucketImport(new KeyImport(from, check, target, options, report), workers)
+              .merge(inventory.keys());
+        }
+        check.conclude(report);
+      }
+      if (from.hasVersions() && !options.isDryRun()) {
         target.setVersioning(versioning);
       }
-      settings.copyLifecycle(target);
+      if (!copiesRulesFirst) {
+        settings.copyLifecycle(target);
+      }
     } catch (IOException e) {
       report.fail("bucket " + bucket, e);
     } catch (TrivetException e) {
@@ -76,37 +91,29 @@ public final class BucketImport {
     }
   }
 
-  private void merge() throws IOException {
-    keys.source().forEachKey(this::accept);
+  private void merge(Iterator<Inventory.Key> listed) {
+    while (listed.hasNext()) {
+      Inventory.Key key = listed.next();
+      while (stored.isBefore(key.name())) {
+        submitUnlisted();
+      }
+      submit(key);
+    }
     while (stored.hasNext()) {
       submitUnlisted();
     }
   }
 
-  private void accept(List<SourceVersion> versions) {
-    String key = versions.getFirst().key();
-    // Servers that list a file system do not always keep S3's order.
-    if (ObjectListing.KEY_ORDER.compare(key, position) <= 0) {
-      submit(key, versions, keys.target().versionsOf(key));
-      return;
-    }
-    while (stored.isBefore(key)) {
-      submitUnlisted();
-    }
-    position = key;
-    submit(key, versions, TargetBucket.take(stored, key));
-  }
-
   private void submitUnlisted() {
-    String key = stored.peek().getKey();
-    submit(key, List.of(), TargetBucket.take(stored, key));
+    submit(new Inventory.Key(stored.peek().getKey(), Map.of()));
   }
 
-  private void submit(String key, List<SourceVersion> listed, List<Manifest> copies) {
-    if (listed.size() + copies.size() > MANY_VERSIONS) {
-      keys.run(key, listed, copies);
+  private void submit(Inventory.Key key) {
+    List<Manifest> copies = TargetBucket.take(stored, key.name());
+    if (key.entries() + copies.size() > MANY_ENTRIES) {
+      keys.run(key, copies);
     } else {
-      workers.submit(() -> keys.run(key, listed, copies));
+      workers.submit(() -> keys.run(key, copies));
     }
   }
 }

@@ -86,10 +86,9 @@ final class ContentCopy {
   }
 
   private Manifest put(TransferStep.Builder step) throws IOException {
-    BlobSource content = report.counting(object.range(0, sizeBytes));
-    step.getPutBuilder()
-        .getContentBuilder()
-        .setMd5(ByteString.fromHex(hasMd5Etag() ? etag : Hashes.md5Of(content)));
+    BlobSource content = report.counting(object.content());
+    String md5 = hasMd5Etag() ? etag : Hashes.md5Of(report.counting(object.range(0, sizeBytes)));
+    step.getPutBuilder().getContentBuilder().setMd5(ByteString.fromHex(md5));
     try {
       return blobs.transfers().put(step.build(), content::open);
     } catch (TrivetException e) {

@@ -13,7 +13,10 @@ public final class ImportReport {
   private final Consumer<String> messages;
   private final UnaryOperator<BlobSource> observer;
 
-  @GuardedBy("this") private final ImportSummary.Builder summary = ImportSummary.newBuilder();
+  @GuardedBy("this")
+  private final ImportSummary.Builder summary = ImportSummary.newBuilder();
+
+  private volatile long listed;
 
   /**
    * @param messages receives each failure, and in a dry run each action
@@ -28,6 +31,15 @@ public final class ImportReport {
 
   public synchronized ImportSummary summary() {
     return summary.build();
+  }
+
+  /** The entries that the running listing of the source has shown; 0 if none runs. */
+  public long listed() {
+    return listed;
+  }
+
+  void showListed(long entries) {
+    listed = entries;
   }
 
   synchronized void count(Consumer<ImportSummary.Builder> change) {

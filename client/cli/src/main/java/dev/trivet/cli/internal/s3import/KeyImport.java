@@ -1,5 +1,7 @@
 package dev.trivet.cli.internal.s3import;
 
+import static java.util.function.Predicate.not;
+
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.objects.Manifests;
@@ -17,15 +19,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Brings one key at a time up to date. Versions are appended oldest first, and a failure ends the
  * key's import, so that the next run continues in the right order. A version that was written in
- * Trivet is never replaced, superseded or deleted. Thread-safe.
+ * Trivet is never replaced, superseded or deleted. The marker of a lifecycle rule is no such
+ * version. Thread-safe.
  */
 record KeyImport(
-    SourceListing source, TargetBucket target, ImportOptions options, ImportReport report) {
+    SourceBucket source,
+    ListingCheck check,
+    TargetBucket target,
+    ImportOptions options,
+    ImportReport report) {
   /** Errors of one key. Any other would hit all that follow, and so ends the import. */
   private static final Set<ErrorCode> OF_ONE_KEY =
       Set.of(
@@ -41,28 +47,20 @@ record KeyImport(
           ErrorCode.UPLOAD_EXPIRED,
           ErrorCode.DATA_CORRUPT);
 
-  /** Both lists have the newest version first. Either may be empty. */
-  void run(String key, List<SourceVersion> listed, List<Manifest> stored) {
+  /**
+   * @param stored the key's versions in Trivet, newest first
+   */
+  void run(Inventory.Key listedKey, List<Manifest> stored) {
+    String key = listedKey.name();
     try {
-      if (listed.isEmpty()) {
-        if (stored.stream().anyMatch(this::isFromSource) && source.lacks(key)) {
-          removeExtra(key, listed, stored);
-        }
-        return;
+      List<SourceVersion> listed = check.agreed(listedKey);
+      if (listed == null || needsConfirmation(listed, stored)) {
+        listed = check.lookUp(listedKey);
       }
-      boolean isComplete = listed.size() <= SourceListing.MAX_VERSIONS;
-      if (!isComplete && !options.onlyCurrent()) {
-        throw new IOException(
-            "it has more than "
-                + SourceListing.MAX_VERSIONS
-                + " versions; --current-only copies the latest");
-      }
-      boolean hasCopied =
-          copyMissing(options.onlyCurrent() ? listed.subList(0, 1) : listed, stored);
-      boolean hasReplaced =
-          hasCopied && !source.hasVersions() && target.versioning() != Versioning.ENABLED;
-      if (isComplete && !hasReplaced) {
-        removeExtra(key, listed, stored);
+      try {
+        synchronize(key, listed, stored);
+      } catch (SourceObject.Changed e) {
+        synchronize(key, check.afterChange(key, listed, e), target.versionsOf(key));
       }
     } catch (IOException e) {
       report.fail(nameOf(key), e);
@@ -71,6 +69,47 @@ record KeyImport(
         throw e;
       }
       report.fail(nameOf(key), e);
+    }
+  }
+
+  /** An imported version counts as deleted only if a listing of its own key lacks it, too. */
+  private boolean needsConfirmation(List<SourceVersion> listed, List<Manifest> stored) {
+    return (source.hasVersions() || listed.isEmpty())
+        && listed.size() <= SourceVersion.MAX_PER_KEY
+        && !extra(listed, stored).isEmpty();
+  }
+
+  /** Both lists have the newest version first. Either may be empty. */
+  private void synchronize(String key, List<SourceVersion> listed, List<Manifest> all)
+      throws IOException {
+    boolean isComplete = listed.size() <= SourceVersion.MAX_PER_KEY;
+    if (!isComplete && !options.onlyCurrent()) {
+      throw new IOException(
+          "it has more than "
+              + SourceVersion.MAX_PER_KEY
+              + " versions; --current-only copies the latest");
+    }
+    // The cluster removes the marker of an expiry when the next version is imported.
+    boolean isExpired = !all.isEmpty() && all.getFirst().getIsExpiryMarker();
+    List<Manifest> stored = isExpired ? all.subList(1, all.size()) : all;
+    boolean hasCopied =
+        !listed.isEmpty()
+            && copyMissing(options.onlyCurrent() ? listed.subList(0, 1) : listed, stored);
+    boolean hasReplaced =
+        hasCopied && !source.hasVersions() && target.versioning() != Versioning.ENABLED;
+    List<Manifest> extra = isComplete && !hasReplaced ? extra(listed, stored) : List.of();
+    remove(key, extra);
+    if (isExpired && !hasCopied) {
+      Set<Manifest> removed = options.deletes() ? Set.copyOf(extra) : Set.of();
+      Manifest below = stored.stream().filter(not(removed::contains)).findFirst().orElse(null);
+      boolean isObsolete =
+          below == null
+              ? !removed.isEmpty()
+              : !listed.isEmpty() && below.getImportedFrom().equals(listed.getFirst().id());
+      // If the source's rules expire this version as well, Trivet's copy of them does so again.
+      if (isObsolete && proceeds("undo the expiry of", key)) {
+        destroy(key, all.getFirst());
+      }
     }
   }
 
@@ -86,11 +125,12 @@ record KeyImport(
     if (!missing.isEmpty() && !stored.isEmpty() && !isFromSource(stored.getFirst())) {
       if (stored.getFirst().getIsDeleteMarker()
           && missing.stream().allMatch(SourceVersion::isDeleteMarker)) {
-        // The same lifecycle rule runs on both servers, and each adds its own marker.
+        // Both sides have deleted the key.
         report.count(counts -> counts.setUnchanged(counts.getUnchanged() + wanted.size()));
         return false;
       }
       if (wanted.size() > 1
+          || stored.getFirst().getSizeBytes() != wanted.getFirst().sizeBytes()
           || !Manifests.etag(stored.getFirst()).equals(wanted.getFirst().id().getEtag())) {
         throw new IOException("Trivet has a version that this import did not write, and keeps it");
       }
@@ -137,7 +177,10 @@ record KeyImport(
       return target.blobs().transfers().apply(step.build()).getManifest();
     }
     return new ContentCopy(
-            target.blobs(), SourceObject.read(source, version), report, options.ignoresEtags())
+            target.blobs(),
+            SourceObject.read(source, version, true),
+            report,
+            options.ignoresEtags())
         .into(target.name(), step);
   }
 
@@ -146,7 +189,7 @@ record KeyImport(
     if (options.isQuick() || version.isDeleteMarker()) {
       return false;
     }
-    ObjectAttributes wanted = SourceObject.read(source, version).attributes(report::omit);
+    ObjectAttributes wanted = SourceObject.read(source, version, false).attributes(report::omit);
     UpdateObject.Builder update = UpdateObject.newBuilder();
     if (!wanted.getTagsMap().equals(copy.getTagsMap())) {
       update.getTagsBuilder().putAllTags(wanted.getTagsMap());
@@ -174,14 +217,20 @@ record KeyImport(
     return true;
   }
 
-  private void removeExtra(String key, List<SourceVersion> listed, List<Manifest> stored)
-      throws IOException {
-    Set<ImportSource> existing = listed.stream().map(SourceVersion::id).collect(Collectors.toSet());
+  /** The imported versions that the source no longer has. */
+  private List<Manifest> extra(List<SourceVersion> listed, List<Manifest> stored) {
+    if (stored.isEmpty()) {
+      return stored;
+    }
+    Set<ImportSource> existing = Set.copyOf(SourceVersion.ids(listed));
+    return stored.stream()
+        .filter(version -> isFromSource(version) && !existing.contains(version.getImportedFrom()))
+        .toList();
+  }
+
+  private void remove(String key, List<Manifest> extra) throws IOException {
     // Oldest first, so that no old version becomes current in between.
-    for (Manifest version : stored.reversed()) {
-      if (!isFromSource(version) || existing.contains(version.getImportedFrom())) {
-        continue;
-      }
+    for (Manifest version : extra.reversed()) {
       if (!options.deletes()) {
         report.count(counts -> counts.setExtra(counts.getExtra() + 1));
         continue;
@@ -216,7 +265,7 @@ record KeyImport(
   }
 
   private boolean isFromSource(Manifest version) {
-    return version.getImportedFrom().getBucket().equals(source.bucket());
+    return version.getImportedFrom().getBucket().equals(source.name());
   }
 
   private String nameOf(String key) {

@@ -1,32 +1,29 @@
 package dev.trivet.cli.internal.s3import;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.ResponseInputStream;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.services.s3.model.GetObjectRequest;
-import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
  * Exactly the bytes of a range of an object. It continues with a new request if a response breaks
- * off. Not thread-safe.
+ * off, but fails if a response is longer or shorter than the listing says. Not thread-safe.
  */
 final class RangeStream extends InputStream {
   private static final int ATTEMPTS_WITHOUT_PROGRESS = 4;
 
   private final S3Source source;
-  private final GetObjectRequest request;
-  private final long objectBytes;
+  private final SourceRequest request;
+  private final SourceVersion version;
   private final long end;
   private long position;
-  private @Nullable ResponseInputStream<GetObjectResponse> body;
+  private @Nullable SourceResponse response;
 
-  RangeStream(S3Source source, GetObjectRequest request, long objectBytes, long start, long end) {
+  RangeStream(S3Source source, SourceRequest request, SourceVersion version, long start, long end) {
     this.source = source;
     this.request = request;
-    this.objectBytes = objectBytes;
+    this.version = version;
     this.position = start;
     this.end = end;
   }
@@ -43,42 +40,54 @@ final class RangeStream extends InputStream {
       return length == 0 ? 0 : -1;
     }
     for (int attempt = 1; ; attempt++) {
-      InputStream in = body == null ? open() : body;
+      SourceResponse open = response == null ? open() : response;
       try {
-        int count = in.read(bytes, offset, (int) Math.min(length, end - position));
-        if (count < 0) {
-          throw new EOFException();
+        int count = open.body().read(bytes, offset, (int) Math.min(length, end - position));
+        if (count < 0 && open.length() >= 0) {
+          throw new ProtocolException("the body is shorter than its Content-Length");
+        }
+        // The last bytes are withheld until the response is known to end with them.
+        if (count < 0 || (position + count == end && open.body().read() >= 0)) {
+          break;
         }
         position += count;
         return count;
-      } catch (IOException | SdkException e) {
+      } catch (IOException | UncheckedIOException e) {
         close();
         if (attempt == ATTEMPTS_WITHOUT_PROGRESS) {
           throw new IOException("the source's response breaks off at byte " + position, e);
         }
       }
     }
+    throw SourceObject.wrongLength(version);
   }
 
-  private InputStream open() throws IOException {
-    boolean isWhole = position == 0 && end == objectBytes;
+  private SourceResponse open() throws IOException {
+    boolean isWhole = position == 0 && end == version.sizeBytes();
     String range = position + "-" + (end - 1);
-    body =
-        source.call(
-            s3 ->
-                s3.getObject(
-                    isWhole ? request : request.toBuilder().range("bytes=" + range).build()));
-    if (!isWhole
-        && !String.valueOf(body.response().contentRange()).startsWith("bytes " + range + "/")) {
+    SourceResponse opened;
+    try {
+      opened = source.open(request.withHeader("Range", isWhole ? "" : "bytes=" + range));
+    } catch (SourceRejection e) {
+      throw SourceObject.explained(e);
+    }
+    response = opened;
+    SourceObject.requireEtag(opened, version);
+    String sent = opened.header("content-range");
+    if (!isWhole && !sent.startsWith("bytes " + range + "/")) {
       throw new IOException("the source did not send the requested range " + range);
     }
-    return body;
+    if ((!sent.isEmpty() && !sent.endsWith("/" + version.sizeBytes()))
+        || (opened.length() >= 0 && opened.length() != end - position)) {
+      throw SourceObject.wrongLength(version);
+    }
+    return opened;
   }
 
   @Override
-  public void close() throws IOException {
-    ResponseInputStream<GetObjectResponse> open = body;
-    body = null;
+  public void close() {
+    SourceResponse open = response;
+    response = null;
     if (open != null && position < end) {
       open.abort();
     } else if (open != null) {

@@ -1,11 +1,8 @@
 package dev.trivet.cli.internal.s3import;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNullElse;
 
 import com.google.common.base.Throwables;
-import com.google.common.io.ByteStreams;
-import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.s3.S3Clients;
 import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.client.internal.input.InputText;
@@ -13,7 +10,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -24,137 +20,219 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.core.interceptor.Context;
-import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
-import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
-import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.TlsTrustManagersProvider;
-import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.model.Bucket;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+import software.amazon.awssdk.http.auth.spi.signer.SignRequest;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
+import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
-/** The server to import from. Thread-safe. */
+/**
+ * The server to import from, which gets only GET and HEAD requests. Thread-safe.
+ *
+ * <p>It uses the SDK's signer and HTTP client, but not its S3 client. That one decodes markers that
+ * some servers do not encode, separates delete markers from the versions around them, drops unknown
+ * elements of configurations, and signs Accept-Encoding, which proxies rewrite.
+ *
+ * <p>A request throws an IOException if others may still succeed, and SOURCE_UNUSABLE if the server
+ * cannot be reached.
+ */
 public final class S3Source implements AutoCloseable {
   private static final int MAX_DOCUMENT_BYTES = 512 << 10;
-  private static final ExecutionAttribute<ByteString.Output> BODY =
-      new ExecutionAttribute<>("TrivetResponseBody");
+  private static final int MAX_BUCKET_LIST_BYTES = 16 << 20;
+  private static final int ATTEMPTS = 6;
+  private static final long FIRST_BACKOFF_MILLIS = 200;
 
-  /** An error response. */
-  static final class Rejected extends IOException {
-    private static final long serialVersionUID = 1;
+  /** Enough for the most workers. By default, the JDK closes all but five idle connections. */
+  private static final String IDLE_CONNECTIONS = "40";
 
-    private final int status;
-    private final String code;
-
-    private Rejected(AwsServiceException cause, String code) {
-      super(
-          "the source responded %d %s %s"
-              .formatted(
-                  cause.statusCode(),
-                  code,
-                  requireNonNullElse(cause.awsErrorDetails().errorMessage(), ""))
-              .strip(),
-          cause);
-      this.status = cause.statusCode();
-      this.code = code;
-    }
-
-    /** Whether the server lacks the requested configuration, or the entire feature. */
-    boolean isAbsence() {
-      return (status == 404 && !code.equals("NoSuchBucket"))
-          || status == 405
-          || status == 501
-          || code.endsWith("NotImplemented");
-    }
-  }
-
-  /** A request for a bucket's configuration, which must use the given override. */
-  interface DocumentRequest {
-    Object send(S3Client client, AwsRequestOverrideConfiguration override);
+  /** Reads a response. If that fails, the request is sent again. */
+  interface Reader<T> {
+    T read(SourceResponse response) throws IOException;
   }
 
   private final S3Storage.Endpoint endpoint;
-  private final S3Client client;
+  private final AwsCredentialsIdentity credentials;
+  private final AwsV4HttpSigner signer = AwsV4HttpSigner.create();
+  private final SdkHttpClient http;
+
+  /** Follows the source's time once that has rejected ours. */
+  private volatile Clock clock = Clock.systemUTC();
 
   /**
    * @param authorities a PEM file of the certificates to trust; null for the system's
    */
   public S3Source(S3Storage.Endpoint endpoint, @Nullable Path authorities) {
+    System.getProperties().putIfAbsent("http.maxConnections", IDLE_CONNECTIONS);
     this.endpoint = endpoint;
-    this.client =
-        S3Clients.create(
-            endpoint,
-            authorities == null ? null : trusting(authorities),
-            List.of(new Interceptor()));
+    this.credentials = AwsCredentialsIdentity.create(endpoint.accessKeyId(), endpoint.secretKey());
+    this.http = S3Clients.http(authorities == null ? null : trusting(authorities)).build();
   }
 
   public List<String> buckets() {
+    Set<String> names = new LinkedHashSet<>();
     try {
-      return call(s3 -> s3.listBucketsPaginator().buckets().stream().map(Bucket::name).toList());
+      for (String token = ""; ; ) {
+        SourceXml page =
+            SourceXml.parse(
+                get(
+                    SourceRequest.of("").with("continuation-token", token),
+                    response -> response.text(MAX_BUCKET_LIST_BYTES)));
+        int known = names.size();
+        page.child("Buckets").all("Bucket").forEach(bucket -> names.add(bucket.textOf("Name")));
+        token = page.textOf("ContinuationToken");
+        if (token.isEmpty()) {
+          return List.copyOf(names);
+        }
+        if (names.size() == known) {
+          throw new IOException("its listing does not advance");
+        }
+      }
     } catch (IOException e) {
       throw ErrorCode.SOURCE_UNUSABLE.exception(
           "cannot list the buckets of " + endpoint + ": " + e.getMessage(), e);
     }
   }
 
-  /**
-   * Makes a request, which the SDK retries.
-   *
-   * @throws IOException if this request failed, but others may succeed
-   * @throws dev.trivet.errors.TrivetException SOURCE_UNUSABLE if the server cannot be reached
-   */
-  <T> T call(Function<S3Client, T> request) throws IOException {
-    try {
-      return request.apply(client);
-    } catch (AwsServiceException e) {
-      throw new Rejected(e, requireNonNullElse(e.awsErrorDetails().errorCode(), ""));
-    } catch (SdkException | UncheckedIOException e) {
-      if (Throwables.getCausalChain(e).stream().anyMatch(S3Source::isUnreachable)) {
-        throw ErrorCode.SOURCE_UNUSABLE.exception(
-            "cannot reach " + endpoint + ": " + S3Storage.reason(e), e);
-      }
-      throw new IOException(S3Storage.reason(e), e);
-    }
+  /** Returns a successful response, which the caller closes. */
+  SourceResponse open(SourceRequest request) throws IOException {
+    return send(SdkHttpMethod.GET, request, response -> response);
   }
 
-  /**
-   * A configuration as the server sent it; empty if there is none. The SDK's parsed form would
-   * silently lack the elements that it does not know.
-   */
-  String document(DocumentRequest request) throws IOException {
-    ByteString.Output body = ByteString.newOutput();
+  <T> T get(SourceRequest request, Reader<T> reader) throws IOException {
+    return send(SdkHttpMethod.GET, request, closing(reader));
+  }
+
+  SourceResponse head(SourceRequest request) throws IOException {
+    return send(SdkHttpMethod.HEAD, request, closing(response -> response));
+  }
+
+  /** A subresource such as a bucket's policy, as the server sent it. */
+  String subresource(SourceRequest resource, String name) throws IOException {
+    String text = get(resource.with(name), response -> response.text(MAX_DOCUMENT_BYTES));
+    // Some servers ignore a subresource that they do not know, and list the bucket.
+    return text.contains("<ListBucketResult") ? "" : text;
+  }
+
+  /** The same, but empty if there is none, or if the server lacks the feature. */
+  String document(SourceRequest resource, String name) throws IOException {
     try {
-      var _ =
-          call(
-              s3 ->
-                  request.send(
-                      s3,
-                      AwsRequestOverrideConfiguration.builder()
-                          .putExecutionAttribute(BODY, body)
-                          .build()));
-    } catch (Rejected e) {
+      return subresource(resource, name);
+    } catch (SourceRejection e) {
       if (e.isAbsence()) {
         return "";
       }
       throw e;
     }
-    // Some servers ignore a subresource that they do not know, and list the bucket.
-    String text = body.toByteString().toStringUtf8();
-    return text.contains("<ListBucketResult") ? "" : text;
   }
 
   @Override
   public void close() {
-    client.close();
+    http.close();
+  }
+
+  private static <T> Reader<T> closing(Reader<T> reader) {
+    return response -> {
+      try (response) {
+        return reader.read(response);
+      }
+    };
+  }
+
+  private <T> T send(SdkHttpMethod method, SourceRequest request, Reader<T> reader)
+      throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return reader.read(sendOnce(method, request));
+      } catch (SourceRejection e) {
+        if (!e.isTransient() || attempt == ATTEMPTS) {
+          throw e;
+        }
+      } catch (IOException e) {
+        if (attempt == ATTEMPTS) {
+          throw failure(new UncheckedIOException(e));
+        }
+      } catch (UncheckedIOException e) {
+        if (attempt == ATTEMPTS) {
+          throw failure(e);
+        }
+      }
+      backOff(attempt);
+    }
+  }
+
+  private SourceResponse sendOnce(SdkHttpMethod method, SourceRequest request) throws IOException {
+    SourceResponse response =
+        new SourceResponse(
+            http.prepareRequest(HttpExecuteRequest.builder().request(sign(method, request)).build())
+                .call());
+    if (response.status() / 100 == 2) {
+      return response;
+    }
+    try (response) {
+      SourceRejection rejection = SourceRejection.of(response);
+      if (rejection.isClockSkew()) {
+        clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), response.date()));
+      }
+      throw rejection;
+    }
+  }
+
+  private SdkHttpRequest sign(SdkHttpMethod method, SourceRequest request) {
+    SdkHttpRequest.Builder unsigned =
+        SdkHttpRequest.builder()
+            .method(method)
+            .uri(endpoint.uri())
+            .encodedPath("/" + SdkHttpUtils.urlEncodeIgnoreSlashes(request.resource()));
+    request
+        .query()
+        .forEach(
+            (name, value) -> unsigned.putRawQueryParameter(name, value.isEmpty() ? null : value));
+    SdkHttpRequest.Builder signed =
+        signer
+            .sign(
+                SignRequest.builder(credentials)
+                    .request(unsigned.build())
+                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                    .putProperty(AwsV4HttpSigner.REGION_NAME, endpoint.region())
+                    .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, clock)
+                    .putProperty(AwsV4HttpSigner.DOUBLE_URL_ENCODE, false)
+                    .putProperty(AwsV4HttpSigner.NORMALIZE_PATH, false)
+                    .build())
+            .request()
+            .toBuilder();
+    request.headers().forEach(signed::putHeader);
+    return signed.putHeader("User-Agent", "trivet").build();
+  }
+
+  private IOException failure(UncheckedIOException cause) {
+    String reason = S3Storage.reason(cause);
+    if (Throwables.getCausalChain(cause).stream().anyMatch(S3Source::isUnreachable)) {
+      throw ErrorCode.SOURCE_UNUSABLE.exception("cannot reach " + endpoint + ": " + reason, cause);
+    }
+    return new IOException(reason, cause);
+  }
+
+  private static void backOff(int attempt) {
+    try {
+      Thread.sleep(ThreadLocalRandom.current().nextLong(FIRST_BACKOFF_MILLIS << (attempt - 1)));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ErrorCode.SOURCE_UNUSABLE.exception("interrupted while waiting for the source", e);
+    }
   }
 
   private static boolean isUnreachable(Throwable failure) {
@@ -188,38 +266,6 @@ public final class S3Source implements AutoCloseable {
               + ": "
               + (e instanceof IOException io ? FileErrors.reason(io) : "it is not in PEM format"),
           e);
-    }
-  }
-
-  /** Asserts that the source is only read, and records the bodies for {@link #document}. */
-  private static final class Interceptor implements ExecutionInterceptor {
-    @Override
-    public void beforeTransmission(
-        Context.BeforeTransmission context, ExecutionAttributes attributes) {
-      SdkHttpMethod method = context.httpRequest().method();
-      if (method != SdkHttpMethod.GET && method != SdkHttpMethod.HEAD) {
-        throw new IllegalStateException("an import must not send " + method + " to its source");
-      }
-    }
-
-    @Override
-    public Optional<InputStream> modifyHttpResponseContent(
-        Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
-      ByteString.Output copy = attributes.getAttribute(BODY);
-      return context.responseBody().map(body -> copy == null ? body : recorded(body, copy));
-    }
-
-    private static InputStream recorded(InputStream body, ByteString.Output copy) {
-      copy.reset();
-      try (body) {
-        if (ByteStreams.limit(body, MAX_DOCUMENT_BYTES + 1L).transferTo(copy)
-            > MAX_DOCUMENT_BYTES) {
-          throw new IOException("the configuration is larger than 512 KiB");
-        }
-        return copy.toByteString().newInput();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
     }
   }
 }

@@ -1,37 +1,67 @@
 package dev.trivet.cli.internal.s3import;
 
-import static java.util.Objects.requireNonNullElse;
-
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import dev.trivet.cli.internal.s3import.ListingPages.Overlap;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.ObjectLock;
-import dev.trivet.proto.blobs.Retention;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.proto.internal.transfers.ImportConfigRequest;
 import dev.trivet.proto.internal.transfers.ImportConfigResponse;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.regex.Pattern;
-import software.amazon.awssdk.services.s3.model.DefaultRetention;
-import software.amazon.awssdk.services.s3.model.ObjectLockConfiguration;
+import org.jspecify.annotations.Nullable;
 
 /** Copies the settings of a bucket, and names those that Trivet does not have. */
 record SettingsImport(S3Source source, String bucket, ImportOptions options, ImportReport report) {
-  /** The first request for a bucket, so it also fails if the bucket or the access key is wrong. */
+  /** The settings that Trivet stores as the source's documents. */
+  private enum Copied {
+    POLICY(BucketConfig.Kind.POLICY, "policy", "policy", "s3:GetBucketPolicy"),
+    CORS(BucketConfig.Kind.CORS, "CORS rules", "cors", "s3:GetBucketCORS"),
+    TAGS(BucketConfig.Kind.TAGS, "tags", "tagging", "s3:GetBucketTagging"),
+    LIFECYCLE(
+        BucketConfig.Kind.LIFECYCLE,
+        "lifecycle rules",
+        "lifecycle",
+        "s3:GetLifecycleConfiguration");
+
+    final BucketConfig.Kind kind;
+    final String title;
+    final String subresource;
+    final String right;
+
+    Copied(BucketConfig.Kind kind, String title, String subresource, String right) {
+      this.kind = kind;
+      this.title = title;
+      this.subresource = subresource;
+      this.right = right;
+    }
+  }
+
+  /**
+   * Returns the source's time. It is the first request for a bucket, so it also fails if the bucket
+   * or the access key is wrong.
+   */
+  Instant connect() throws IOException {
+    return source.get(
+        SourceRequest.of(bucket)
+            .with("list-type", "2")
+            .with("max-keys", "1")
+            .with("encoding-type", "url"),
+        SourceResponse::date);
+  }
+
   Versioning versioning() throws IOException {
-    var _ =
-        source.call(
-            s3 -> s3.listObjectsV2(list -> list.bucket(bucket).maxKeys(1).encodingType("url")));
     String document;
     try {
-      document =
-          source.document(
-              (s3, with) ->
-                  s3.getBucketVersioning(get -> get.bucket(bucket).overrideConfiguration(with)));
+      document = document("versioning");
     } catch (IOException e) {
-      throw new IOException("cannot read its versioning: " + e.getMessage(), e);
+      throw SourceRejection.cannotRead("its versioning", "s3:GetBucketVersioning", e);
     }
     if (has(document, "<ExcludedPrefixes>|<ExcludeFolders>true")) {
       report.omit("the exclusion of prefixes or folders from versioning");
@@ -42,79 +72,84 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     if (has(document, "<Status>\\s*Enabled")) {
       return Versioning.ENABLED;
     }
-    return has(document, "<Status>\\s*Suspended") ? Versioning.SUSPENDED : Versioning.UNVERSIONED;
+    if (has(document, "<Status>\\s*Suspended")) {
+      return Versioning.SUSPENDED;
+    }
+    return document.isEmpty() && listsVersions() ? Versioning.ENABLED : Versioning.UNVERSIONED;
+  }
+
+  /** A server or proxy that does not report the state of versioning may still keep versions. */
+  private boolean listsVersions() {
+    ListingPages pages =
+        new ListingPages(
+            new SourceBucket(source, bucket, true, false), "", false, 1_000, Overlap.NONE);
+    try {
+      return pages.next().entries().stream()
+          .anyMatch(version -> !version.id().getVersionId().equals(Manifests.NULL_VERSION));
+    } catch (SourceRejection e) {
+      if (!e.isAbsence()) {
+        report.omit("old versions, if any: " + e.getMessage());
+      }
+      return false;
+    } catch (IOException _) {
+      return false; // The server ignores the parameter, and lists its objects.
+    }
+  }
+
+  /** The bucket's object lock; null if it has none, or if that failed. */
+  @Nullable ObjectLock objectLock() {
+    try {
+      SourceXml config = SourceXml.parse(document("object-lock"));
+      if (!config.has("ObjectLockEnabled", "Enabled")) {
+        return null;
+      }
+      SourceXml retention = config.child("Rule").child("DefaultRetention");
+      ObjectLock.Builder lock = ObjectLock.newBuilder();
+      if (!retention.textOf("Mode").isBlank()) {
+        lock.setDefaultMode(SourceAttributes.modeOf(retention.textOf("Mode")))
+            .setDays(Ints.saturatedCast(retention.numberOf("Days")))
+            .setYears(Ints.saturatedCast(retention.numberOf("Years")));
+      }
+      return lock.build();
+    } catch (IOException e) {
+      report.fail(
+          "the object lock of " + report.summary().getBucket(),
+          SourceRejection.cannotRead("it", "s3:GetBucketObjectLockConfiguration", e));
+      return null;
+    }
   }
 
   /** Copies what must be in force when the first object arrives. */
-  void copyBeforeObjects(TargetBucket target) {
-    copyObjectLock(target);
-    copy(
-        target,
-        BucketConfig.Kind.POLICY,
-        "policy",
-        (s3, with) -> s3.getBucketPolicy(get -> get.bucket(bucket).overrideConfiguration(with)));
-    copy(
-        target,
-        BucketConfig.Kind.CORS,
-        "CORS rules",
-        (s3, with) -> s3.getBucketCors(get -> get.bucket(bucket).overrideConfiguration(with)));
-    copy(
-        target,
-        BucketConfig.Kind.TAGS,
-        "tags",
-        (s3, with) -> s3.getBucketTagging(get -> get.bucket(bucket).overrideConfiguration(with)));
+  void copyBeforeObjects(TargetBucket target, @Nullable ObjectLock lock) {
+    if (lock != null && !options.isDryRun()) {
+      target.setVersioning(Versioning.ENABLED);
+      target
+          .blobs()
+          .updateBucket(
+              UpdateBucket.newBuilder().setBucket(target.name()).setObjectLock(lock).build());
+    }
+    copy(target, Copied.POLICY);
+    copy(target, Copied.CORS);
+    copy(target, Copied.TAGS);
   }
 
-  /** These come last, because they could expire a version whose successors have not arrived. */
   void copyLifecycle(TargetBucket target) {
-    copy(
-        target,
-        BucketConfig.Kind.LIFECYCLE,
-        "lifecycle rules",
-        (s3, with) ->
-            s3.getBucketLifecycleConfiguration(
-                get -> get.bucket(bucket).overrideConfiguration(with)));
+    copy(target, Copied.LIFECYCLE);
   }
 
   void reportUnsupported() {
-    probe(
-        "default encryption",
-        "<Rule>",
-        (s3, with) ->
-            s3.getBucketEncryption(get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "event notifications",
-        "<Event>|<EventBridge",
-        (s3, with) ->
-            s3.getBucketNotificationConfiguration(
-                get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "replication rules",
-        "<Rule>",
-        (s3, with) ->
-            s3.getBucketReplication(get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "website hosting",
-        "<IndexDocument>|<RedirectAll",
-        (s3, with) -> s3.getBucketWebsite(get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "access logging",
-        "<TargetBucket>[^<]",
-        (s3, with) -> s3.getBucketLogging(get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "the public access block",
-        ">true</(Block|Ignore|Restrict)",
-        (s3, with) ->
-            s3.getPublicAccessBlock(get -> get.bucket(bucket).overrideConfiguration(with)));
-    probe(
-        "grants of the bucket ACL",
-        "(?s)<URI>[^<]|<Grant>.*<Grant>",
-        (s3, with) -> s3.getBucketAcl(get -> get.bucket(bucket).overrideConfiguration(with)));
+    probe("default encryption", "encryption", "<Rule>");
+    probe("event notifications", "notification", "<Event>|<EventBridge");
+    probe("replication rules", "replication", "<Rule>");
+    probe("website hosting", "website", "<IndexDocument>|<RedirectAll");
+    probe("access logging", "logging", "<TargetBucket>[^<]");
+    probe("the public access block", "publicAccessBlock", ">true</(Block|Ignore|Restrict)");
+    probe("grants of the bucket ACL", "acl", "(?s)<URI>[^<]|<Grant>.*<Grant>");
   }
 
-  private void probe(String feature, String pattern, S3Source.DocumentRequest request) {
+  private void probe(String feature, String subresource, String pattern) {
     try {
-      if (has(source.document(request), pattern)) {
+      if (has(document(subresource), pattern)) {
         report.omit(feature);
       }
     } catch (IOException e) {
@@ -122,15 +157,14 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     }
   }
 
-  private void copy(
-      TargetBucket target, BucketConfig.Kind kind, String name, S3Source.DocumentRequest request) {
-    String subject = "the " + name + " of " + target.name();
+  private void copy(TargetBucket target, Copied setting) {
+    String subject = "the " + setting.title + " of " + target.name();
     try {
-      String document = source.document(request);
+      String document = document(setting.subresource);
       if (options.isDryRun()) {
         return;
       }
-      if (kind == BucketConfig.Kind.POLICY) {
+      if (setting == Copied.POLICY) {
         document =
             document.replaceAll(
                 "(?<=\"arn:aws:s3:::)" + Pattern.quote(bucket) + "(?=[/\"*])", target.name());
@@ -142,7 +176,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
               .importConfig(
                   ImportConfigRequest.newBuilder()
                       .setBucket(target.name())
-                      .setKind(kind)
+                      .setKind(setting.kind)
                       .setDocument(ByteString.copyFromUtf8(document))
                       .build());
       response.getOmissionsList().forEach(report::omit);
@@ -150,7 +184,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
         report.note("kept " + subject + ", which the source does not have");
       }
     } catch (IOException e) {
-      report.fail(subject, e);
+      report.fail(subject, SourceRejection.cannotRead("this setting", setting.right, e));
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.INVALID_ARGUMENT) {
         throw e;
@@ -159,39 +193,8 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     }
   }
 
-  private void copyObjectLock(TargetBucket target) {
-    ObjectLockConfiguration config;
-    try {
-      config =
-          source
-              .call(s3 -> s3.getObjectLockConfiguration(get -> get.bucket(bucket)))
-              .objectLockConfiguration();
-    } catch (IOException e) {
-      if (!(e instanceof S3Source.Rejected rejected && rejected.isAbsence())) {
-        report.fail("the object lock of " + target.name(), e);
-      }
-      return;
-    }
-    if (config == null
-        || !"Enabled".equals(config.objectLockEnabledAsString())
-        || options.isDryRun()) {
-      return;
-    }
-    ObjectLock.Builder lock = ObjectLock.newBuilder();
-    DefaultRetention retention = config.rule() == null ? null : config.rule().defaultRetention();
-    if (retention != null) {
-      lock.setDefaultMode(
-              "COMPLIANCE".equalsIgnoreCase(retention.modeAsString())
-                  ? Retention.Mode.COMPLIANCE
-                  : Retention.Mode.GOVERNANCE)
-          .setDays(requireNonNullElse(retention.days(), 0))
-          .setYears(requireNonNullElse(retention.years(), 0));
-    }
-    target.setVersioning(Versioning.ENABLED);
-    target
-        .blobs()
-        .updateBucket(
-            UpdateBucket.newBuilder().setBucket(target.name()).setObjectLock(lock).build());
+  private String document(String subresource) throws IOException {
+    return source.document(SourceRequest.of(bucket), subresource);
   }
 
   /** Comments do not count: MinIO responds with an example of a logging rule in one. */

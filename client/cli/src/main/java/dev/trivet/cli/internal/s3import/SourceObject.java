@@ -1,70 +1,164 @@
 package dev.trivet.cli.internal.s3import;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.util.Objects.requireNonNullElse;
-
-import com.google.protobuf.ByteString;
 import dev.trivet.cli.internal.transfer.ResumableUpload;
 import dev.trivet.client.BlobSource;
+import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.ObjectAttributes;
-import dev.trivet.proto.blobs.Retention;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import software.amazon.awssdk.services.s3.model.GetObjectRequest;
-import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
-import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
-import software.amazon.awssdk.services.s3.model.Tag;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The attributes and the content of one version at the source. Every read requires the listed ETag.
+ * The attributes and the content of one version at the source. Every read requires the listed ETag
+ * and size.
+ *
+ * <p>Some servers decompress an object that has a Content-Encoding unless the request accepts that
+ * encoding, and some proxies compress any other object if it does. So a request accepts an encoding
+ * only if the object has it.
  */
 final class SourceObject {
-  private static final List<String> STORED_HEADERS =
-      List.of(
-          "cache-control",
-          "content-disposition",
-          "content-encoding",
-          "content-language",
-          "expires");
+  /** Up to this size, one request fetches both the headers and the content. */
+  private static final int MAX_BUFFERED_BYTES = 256 << 10;
+
+  private static final String ACCEPT_ENCODING = "Accept-Encoding";
   private static final Pattern MULTIPART_ETAG =
       Pattern.compile("\\p{XDigit}{32}-([1-9][0-9]{0,3}|10000)");
 
-  private final S3Source source;
-  private final SourceVersion version;
-  private final HeadObjectRequest request;
-  private final HeadObjectResponse head;
+  /** The source does not have the version as it has listed it. */
+  static final class Changed extends IOException {
+    private static final long serialVersionUID = 1;
 
-  private SourceObject(
-      S3Source source, SourceVersion version, HeadObjectRequest request, HeadObjectResponse head) {
-    this.source = source;
-    this.version = version;
-    this.request = request;
-    this.head = head;
+    private Changed(String message, @Nullable Throwable cause) {
+      super(message, cause);
+    }
   }
 
-  static SourceObject read(SourceListing bucket, SourceVersion version) throws IOException {
-    HeadObjectRequest request =
-        HeadObjectRequest.builder()
-            .bucket(bucket.bucket())
-            .key(version.key())
-            .versionId(bucket.hasVersions() ? version.id().getVersionId() : null)
-            .build();
-    HeadObjectResponse head = bucket.source().call(s3 -> s3.headObject(request));
-    String listed = version.id().getEtag();
-    if ((head.eTag() != null && !head.eTag().contains(listed))
-        || (head.contentLength() != null && head.contentLength() != version.sizeBytes())) {
-      throw new IOException("it has changed at the source since it was listed");
+  private final SourceBucket bucket;
+  private final SourceVersion version;
+  private final SourceResponse head;
+
+  /** The content, if it came with the headers. */
+  private final byte @Nullable [] buffered;
+
+  private SourceObject(
+      SourceBucket bucket, SourceVersion version, SourceResponse head, byte @Nullable [] buffered) {
+    this.bucket = bucket;
+    this.version = version;
+    this.head = head;
+    this.buffered = buffered;
+  }
+
+  /**
+   * Requests the headers of the version as it is stored.
+   *
+   * @param wantsContent whether the caller is going to read the content
+   */
+  static SourceObject read(SourceBucket bucket, SourceVersion version, boolean wantsContent)
+      throws IOException {
+    boolean buffers =
+        wantsContent
+            && version.sizeBytes() <= MAX_BUFFERED_BYTES
+            && (version.sizeBytes() == 0 || partCount(version) == 0);
+    SourceObject object = fetch(bucket, version, buffers, "");
+    if (!object.hasListedLength() || object.head.hasWeakEtag()) {
+      String stored = object.encoding();
+      SourceObject encoded = fetch(bucket, version, buffers, stored.isEmpty() ? "gzip" : stored);
+      if (encoded.likeness() > object.likeness()) {
+        object = encoded;
+      }
     }
-    return new SourceObject(bucket.source(), version, request, head);
+    if (object.isListedWithAnotherEtag()) {
+      object =
+          new SourceObject(
+              bucket, version.withEtag(object.head.etag()), object.head, object.buffered);
+    }
+    requireEtag(object.head, object.version);
+    if (object.hasOtherLength()) {
+      throw wrongLength(version);
+    }
+    return object;
+  }
+
+  private static SourceObject fetch(
+      SourceBucket bucket, SourceVersion version, boolean buffers, String accepted)
+      throws IOException {
+    SourceRequest request = bucket.request(version).withHeader(ACCEPT_ENCODING, accepted);
+    try {
+      return buffers
+          ? bucket
+              .source()
+              .get(
+                  request,
+                  response ->
+                      new SourceObject(
+                          bucket, version, response, response.bytes((int) version.sizeBytes())))
+          : new SourceObject(bucket, version, bucket.source().head(request), null);
+    } catch (SourceRejection e) {
+      throw explained(e);
+    }
+  }
+
+  /** SeaweedFS lists a large null version with an ETag of its chunks, and serves the real one. */
+  private boolean isListedWithAnotherEtag() {
+    return hasOtherEtag(head, version)
+        && bucket.hasVersions()
+        && version.id().getVersionId().equals(Manifests.NULL_VERSION)
+        && hasListedLength()
+        && Instant.ofEpochMilli(version.id().getModifiedMillis())
+            .equals(head.time("last-modified"));
+  }
+
+  private long length() {
+    return buffered != null ? buffered.length : head.length();
+  }
+
+  private boolean hasListedLength() {
+    return length() == version.sizeBytes();
+  }
+
+  private boolean hasOtherLength() {
+    return length() >= 0 && !hasListedLength();
+  }
+
+  /** The higher, the more likely this response shows the stored bytes. */
+  private int likeness() {
+    if (hasOtherLength() || hasOtherEtag(head, version)) {
+      return 0;
+    }
+    int ofEtag = head.hasWeakEtag() ? 1 : encoding().isEmpty() ? 2 : 3;
+    return ofEtag + (hasListedLength() ? 3 : 0);
+  }
+
+  private String encoding() {
+    return head.header("content-encoding").replaceAll("[^ -~]", "");
+  }
+
+  private static boolean hasOtherEtag(SourceResponse response, SourceVersion version) {
+    return !response.etag().isEmpty() && !response.etag().contains(version.id().getEtag());
+  }
+
+  static void requireEtag(SourceResponse response, SourceVersion version) throws Changed {
+    if (hasOtherEtag(response, version)) {
+      throw new Changed("it has changed at the source since it was listed", null);
+    }
+  }
+
+  static IOException wrongLength(SourceVersion version) {
+    return new Changed(
+        "the source lists it with " + version.sizeBytes() + " bytes, but sends another length",
+        null);
+  }
+
+  static IOException explained(SourceRejection rejection) {
+    return rejection.status() == 404 || rejection.status() == 412
+        ? new Changed(String.valueOf(rejection.getMessage()), rejection)
+        : rejection;
   }
 
   SourceVersion version() {
@@ -73,74 +167,17 @@ final class SourceObject {
 
   /** The ETag of an encrypted object may look like an MD5 without being one. */
   boolean isEncrypted() {
-    return head.serverSideEncryptionAsString() != null;
+    return SourceAttributes.isEncrypted(head);
   }
 
   /** Reads the attributes, and reports those that Trivet does not have. */
   ObjectAttributes attributes(Consumer<String> omitted) throws IOException {
-    ObjectAttributes.Builder attributes =
-        ObjectAttributes.newBuilder().setContentType(header("content-type")).putAllTags(tags());
-    head.metadata()
-        .forEach(
-            (name, value) -> attributes.putMetadata(name.toLowerCase(Locale.ROOT), decoded(value)));
-    STORED_HEADERS.stream()
-        .filter(name -> !header(name).isEmpty())
-        .forEach(name -> attributes.putHeaders(name, header(name)));
-    Instant until = head.objectLockRetainUntilDate();
-    if (until != null && until.isAfter(Instant.now())) {
-      attributes
-          .getRetentionBuilder()
-          .setUntilMillis(until.toEpochMilli())
-          .setMode(
-              "COMPLIANCE".equalsIgnoreCase(head.objectLockModeAsString())
-                  ? Retention.Mode.COMPLIANCE
-                  : Retention.Mode.GOVERNANCE);
-    }
-    if ("ON".equalsIgnoreCase(head.objectLockLegalHoldStatusAsString())) {
-      attributes.setLegalHold(true);
-    }
-    reportOmissions(omitted);
-    return attributes.build();
+    return new SourceAttributes(bucket, bucket.request(version), head, omitted).read();
   }
 
-  private void reportOmissions(Consumer<String> omitted) {
-    if (isEncrypted()) {
-      omitted.accept("server-side encryption of objects: they are stored unencrypted");
-    }
-    if (!requireNonNullElse(head.storageClassAsString(), "STANDARD").equals("STANDARD")) {
-      omitted.accept("the storage class " + head.storageClassAsString());
-    }
-    if (head.websiteRedirectLocation() != null) {
-      omitted.accept("website redirects of objects");
-    }
-    if (head.missingMeta() != null) {
-      omitted.accept("metadata that the source cannot send as headers");
-    }
-  }
-
-  /** Not every server counts the tags in its response to HEAD, so they are always requested. */
-  private Map<String, String> tags() throws IOException {
-    Map<String, String> tags = new TreeMap<>();
-    try {
-      for (Tag tag :
-          source
-              .call(
-                  s3 ->
-                      s3.getObjectTagging(
-                          get ->
-                              get.bucket(request.bucket())
-                                  .key(request.key())
-                                  .versionId(request.versionId())))
-              .tagSet()) {
-        tags.put(tag.key(), requireNonNullElse(tag.value(), ""));
-      }
-    } catch (IOException e) {
-      boolean isUnsupported = e instanceof S3Source.Rejected rejected && rejected.isAbsence();
-      if (!isUnsupported || header("x-amz-tagging-count").matches("[1-9].*")) {
-        throw new IOException("cannot read its tags: " + e.getMessage(), e);
-      }
-    }
-    return tags;
+  private static int partCount(SourceVersion version) {
+    Matcher etag = MULTIPART_ETAG.matcher(version.id().getEtag());
+    return etag.matches() ? Integer.parseInt(etag.group(1)) : 0;
   }
 
   /**
@@ -148,47 +185,53 @@ final class SourceObject {
    * them.
    */
   List<Long> partSizes() throws IOException {
-    Matcher etag = MULTIPART_ETAG.matcher(version.id().getEtag());
-    int count = etag.matches() ? Integer.parseInt(etag.group(1)) : 0;
+    int count = partCount(version);
     List<Long> sizes = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
-      HeadObjectRequest ofPart = request.toBuilder().partNumber(number).build();
-      HeadObjectResponse part;
+      SourceResponse part;
       try {
-        part = source.call(s3 -> s3.headObject(ofPart));
-      } catch (S3Source.Rejected _) {
+        part = headOfPart(number, count);
+      } catch (SourceRejection _) {
         return List.of(); // The server cannot address parts, or their numbers have gaps.
       }
-      long size = requireNonNullElse(part.contentLength(), 0L);
-      if (!Objects.equals(part.partsCount(), count)
-          || (number < count && size < ResumableUpload.MIN_PART_BYTES)) {
+      if (!part.header("x-amz-mp-parts-count").equals(Integer.toString(count))
+          || part.length() < (number < count ? ResumableUpload.MIN_PART_BYTES : 0)) {
         return List.of();
       }
-      sizes.add(size);
+      sizes.add(part.length());
     }
     return sizes.stream().mapToLong(Long::longValue).sum() == version.sizeBytes()
         ? sizes
         : List.of();
   }
 
+  private SourceResponse headOfPart(int number, int count) throws IOException {
+    SourceRequest request = storedBytes().with("partNumber", Integer.toString(number));
+    SourceResponse part = bucket.source().head(request);
+    if (count > 1
+        && part.length() == version.sizeBytes()
+        && !part.header("x-amz-mp-parts-count").isEmpty()) {
+      // SeaweedFS states the length of a part only in response to GET.
+      part = bucket.source().open(request);
+      part.abort();
+    }
+    return part;
+  }
+
+  /** All of the content. That of a small object is not requested again. */
+  BlobSource content() {
+    byte[] bytes = buffered;
+    return bytes == null ? range(0, version.sizeBytes()) : () -> new ByteArrayInputStream(bytes);
+  }
+
+  /** Each stream of this reads from the source. */
   BlobSource range(long offset, long length) {
-    GetObjectRequest get =
-        GetObjectRequest.builder()
-            .bucket(request.bucket())
-            .key(request.key())
-            .versionId(request.versionId())
-            .ifMatch(head.eTag())
-            .build();
-    return () -> new RangeStream(source, get, version.sizeBytes(), offset, offset + length);
+    SourceRequest request =
+        storedBytes().withHeader("If-Match", head.hasWeakEtag() ? "" : head.header("etag"));
+    return () -> new RangeStream(bucket.source(), request, version, offset, offset + length);
   }
 
-  private String header(String name) {
-    return decoded(head.sdkHttpResponse().firstMatchingHeader(name).orElse(""));
-  }
-
-  /** The HTTP client reads headers as Latin-1, but servers pass on the UTF-8 that a writer sent. */
-  private static String decoded(String value) {
-    ByteString bytes = ByteString.copyFrom(value, ISO_8859_1);
-    return bytes.isValidUtf8() ? bytes.toStringUtf8() : value;
+  private SourceRequest storedBytes() {
+    return bucket.request(version).withHeader(ACCEPT_ENCODING, encoding());
   }
 }

@@ -22,7 +22,8 @@ final class TargetBucket {
   /** Null in a dry run if the bucket does not exist. */
   private final @Nullable BucketRecord initial;
 
-  @GuardedBy("this") private Versioning versioning;
+  @GuardedBy("this")
+  private Versioning versioning;
 
   private TargetBucket(Blobs blobs, String name, @Nullable BucketRecord initial) {
     this.blobs = blobs;
@@ -49,6 +50,11 @@ final class TargetBucket {
 
   String name() {
     return name;
+  }
+
+  /** Whether it had any version before this import. */
+  boolean wasInUse() {
+    return initial != null && initial.getObjectCount() + initial.getOldVersionCount() > 0;
   }
 
   synchronized Versioning versioning() {
@@ -80,7 +86,7 @@ final class TargetBucket {
     List<Manifest> versions = new ArrayList<>();
     while (listing.isAt(key)) {
       Manifest version = listing.next().getManifest();
-      if (versions.size() <= SourceListing.MAX_VERSIONS) {
+      if (versions.size() <= SourceVersion.MAX_PER_KEY) {
         versions.add(version.toBuilder().clearMetadata().clearHeaders().clearContentType().build());
       }
     }

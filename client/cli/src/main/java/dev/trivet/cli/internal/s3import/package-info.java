@@ -3,8 +3,11 @@
  * dev.trivet.cli.internal.s3import.BucketImport}.
  *
  * <p>An import keeps no state of its own. Each imported version names the source's version in its
- * manifest, so comparing the two listings shows what is left to copy. Every request to the source
- * passes through {@link dev.trivet.cli.internal.s3import.S3Source}, which sends only GET and HEAD.
+ * manifest, so comparing the two sides' listings shows what is left to copy. {@link
+ * dev.trivet.cli.internal.s3import.Inventory} lists the source in several ways, and {@link
+ * dev.trivet.cli.internal.s3import.ListingCheck} decides whether that proves the copy complete.
+ * Every request to the source passes through {@link dev.trivet.cli.internal.s3import.S3Source},
+ * which sends only GET and HEAD.
  */
 @NullMarked
 package dev.trivet.cli.internal.s3import;
