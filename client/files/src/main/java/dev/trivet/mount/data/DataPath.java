@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +52,14 @@ public final class DataPath {
   private static final Duration UPLOAD_TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_RANGE_BYTES = 1 << 20;
 
+  private static final int MAX_CHUNKS = ReadAhead.chunksFor(Runtime.getRuntime().maxMemory());
+
   /** Read-ahead chunks of all mounts of this process, which share its memory. */
   private static final BufferPool READ_AHEAD_CHUNKS =
-      new BufferPool(ReadAhead.chunksFor(Runtime.getRuntime().maxMemory()), ReadAhead.CHUNK_BYTES);
+      new BufferPool(MAX_CHUNKS, ReadAhead.CHUNK_BYTES);
+
+  /** One for each chunk, so that no mount's chunk waits for another's. */
+  private static final Executor READ_AHEAD_THREADS = Threads.pool("read-ahead", MAX_CHUNKS);
 
   /**
    * The bytes that all mounts have in the network's buffers. An attempt has a deadline, so no mount
@@ -83,11 +89,7 @@ public final class DataPath {
     FrameClient frames = FrameClient.of(channel);
     this.framed = frames == null ? null : new FramedReader(frames.nearest(), sessionId, positions);
     this.readAhead =
-        new ReadAhead(
-            this::fetch,
-            this::contentVersion,
-            READ_AHEAD_CHUNKS,
-            task -> Threads.start("read-ahead", task));
+        new ReadAhead(this::fetch, this::contentVersion, READ_AHEAD_CHUNKS, READ_AHEAD_THREADS);
   }
 
   /** Of all calls of the session. */

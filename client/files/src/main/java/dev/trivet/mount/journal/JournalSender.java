@@ -100,7 +100,8 @@ final class JournalSender implements Runnable {
     }
     return new Batch(
         merged,
-        CompletableFuture.supplyAsync(() -> upload(merged.smallPayloads()), Threads::execute));
+        CompletableFuture.supplyAsync(
+            () -> upload(merged.smallPayloads()), task -> Threads.start("journal-upload", task)));
   }
 
   private WriteExtentResponse upload(List<Payload> payloads) {

@@ -3,6 +3,7 @@ package dev.trivet.mount.writeback;
 import static java.util.Objects.requireNonNull;
 
 import dev.trivet.files.internal.threads.Threads;
+import dev.trivet.internal.Internal;
 import dev.trivet.mount.journal.DirtyRanges;
 import dev.trivet.mount.journal.FileRange;
 import dev.trivet.mount.journal.Payload;
@@ -11,13 +12,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A regular file that is open or has uncommitted data, and the write-back of that data.
  *
  * <p>Writes are buffered and then sealed into layers. A layer is first <em>sent</em>, if it needs
- * that: a step on its own thread that may block and fail. Layers then <em>join</em> the mount's
+ * that: a step on another thread that may block and fail. Layers then <em>join</em> the mount's
  * changes in order and each as a whole, so the cluster always has a prefix of a file's writes.
  * After a failure all data is kept, and only a flush sends again.
  *
@@ -31,6 +33,8 @@ public abstract class BufferedFile {
   public static final long LAYER_BYTES = 8 << 20;
 
   private static final int LAYER_RANGES = 256;
+
+  private static final Executor SENDERS = Threads.pool("upload", 32);
 
   protected final Object lock;
   protected final FileBuffer buffer;
@@ -64,6 +68,12 @@ public abstract class BufferedFile {
 
   /** Called without the lock. */
   protected abstract void send(Payload payload);
+
+  /** Runs {@link #send}. A mount should have its own, which no other mount's outage fills. */
+  @Internal
+  protected Executor senders() {
+    return SENDERS;
+  }
 
   /** Called under the lock; must not block. The layer stays in the buffer until it is committed. */
   protected abstract void join(Layer layer);
@@ -199,7 +209,7 @@ public abstract class BufferedFile {
       if (!isReady(layer) && !layer.isSending && !isFailed && sending < maxSending) {
         layer.isSending = true;
         sending++;
-        Threads.start("upload-" + number, () -> runSend(layer));
+        senders().execute(() -> runSend(layer));
       }
     }
   }

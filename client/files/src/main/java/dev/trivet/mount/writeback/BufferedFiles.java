@@ -5,6 +5,7 @@ import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.cache.InodeSet;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -14,14 +15,19 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The files of a mount that are open or have uncommitted data. Thread-safe. */
 public abstract class BufferedFiles<F extends BufferedFile> {
+  /**
+   * The threads that help callers of {@link #writeBack}, in all mounts. No caller waits for one.
+   */
+  private static final Semaphore HELPERS = new Semaphore(128);
+
   /** Guards this table and all its files. */
   protected final Object lock;
 
@@ -149,7 +155,7 @@ public abstract class BufferedFiles<F extends BufferedFile> {
    * can be committed even if uploads cannot. Throws the first failure after all were tried.
    *
    * @param condition tested under the lock
-   * @param threads how many files are written back at once
+   * @param threads how many files are written back at once, at most
    */
   public void writeBack(Predicate<F> condition, int threads, Consumer<F> action) {
     Queue<F> chosen = new ConcurrentLinkedQueue<>();
@@ -170,15 +176,28 @@ public abstract class BufferedFiles<F extends BufferedFile> {
             }
           }
         };
-    List<CompletableFuture<Void>> others =
-        Stream.generate(() -> CompletableFuture.runAsync(worker, Threads::execute))
-            .limit(Math.clamp(chosen.size(), 1, threads) - 1)
-            .toList();
+    List<CompletableFuture<Void>> others = new ArrayList<>();
+    int wanted = Math.clamp(chosen.size(), 1, threads) - 1;
+    while (others.size() < wanted && !chosen.isEmpty() && HELPERS.tryAcquire()) {
+      others.add(CompletableFuture.runAsync(worker, BufferedFiles::startHelper));
+    }
     worker.run();
     others.forEach(Futures::join);
     if (!failures.isEmpty()) {
       throw failures.remove();
     }
+  }
+
+  private static void startHelper(Runnable task) {
+    Threads.start(
+        "write-back-helper",
+        () -> {
+          try {
+            task.run();
+          } finally {
+            HELPERS.release();
+          }
+        });
   }
 
   /** Returns the memory of uncommitted data to the budget, when the mount has ended. */

@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -245,6 +246,11 @@ public final class OpenFile extends BufferedFile {
   @Override
   protected void send(Payload payload) {
     payload.upload(store);
+  }
+
+  @Override
+  protected Executor senders() {
+    return owner.uploads;
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Decision;
 import dev.trivet.files.internal.changes.Orphans;
 import dev.trivet.files.internal.changes.Ownership;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.InodeSet;
 import dev.trivet.mount.cache.MetadataCache;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -48,6 +50,10 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
 
   private static final int ROUNDS_AFTER_FAILURE = 25;
   private static final int PARALLEL_PROPOSALS = 64;
+  private static final int PARALLEL_UPLOADS = 32;
+
+  /** The layers that wait for a thread count against the {@link WriteMemory}. */
+  final Executor uploads = Threads.pool("volume-upload", PARALLEL_UPLOADS);
 
   private final MetadataCache cache;
   private final Changes changes;

@@ -1,9 +1,11 @@
 package dev.trivet.files.internal.threads;
 
 import dev.trivet.client.internal.threads.BackgroundThreads;
+import java.util.concurrent.Executor;
 
-/** Starts the threads of a mount, as {@link BackgroundThreads} chooses them. */
+/** Starts the threads of a mount. They are platform threads, so each caller bounds their number. */
 public final class Threads {
+  private static final Executor SHORT_TASKS = pool("volume-task", 2);
 
   private Threads() {}
 
@@ -15,8 +17,13 @@ public final class Threads {
     unstarted(name, task).start();
   }
 
-  /** Serves as an executor. */
+  /** As {@link BackgroundThreads#pool}. */
+  public static Executor pool(String name, int maxThreads) {
+    return BackgroundThreads.pool(name, maxThreads);
+  }
+
+  /** Runs a task on a thread that all mounts share. It must not wait for the cluster. */
   public static void execute(Runnable task) {
-    start("volume-task", task);
+    SHORT_TASKS.execute(task);
   }
 }

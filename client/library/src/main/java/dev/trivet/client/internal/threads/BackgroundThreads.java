@@ -1,16 +1,38 @@
 package dev.trivet.client.internal.threads;
 
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
 /**
- * Chooses virtual threads where that is safe. Before Java 24, one that waits in a monitor occupies
- * its carrier, and a few of those stop all others. They may be the program's own, waiting for this
- * client. Daemon threads are used there.
+ * Makes the library's threads. They are daemon platform threads, because virtual ones share their
+ * carriers with the program's. Those are never preempted, so one that computes would stall this
+ * client until it lost its sessions. Each caller bounds the number that it starts.
  */
 public final class BackgroundThreads {
-  private static final boolean ARE_VIRTUAL = Runtime.version().feature() >= 24;
+  private static final long IDLE_SECONDS = 1;
 
   private BackgroundThreads() {}
 
   public static Thread.Builder named(String name) {
-    return ARE_VIRTUAL ? Thread.ofVirtual().name(name) : Thread.ofPlatform().daemon().name(name);
+    return Thread.ofPlatform().daemon().inheritInheritableThreadLocals(false).name(name);
+  }
+
+  /**
+   * Runs tasks in order on a limited number of threads. Idle threads end, so it needs no closing.
+   * The caller bounds the number of tasks, and none of them may wait for another.
+   */
+  public static Executor pool(String name, int maxThreads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            maxThreads,
+            maxThreads,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            named(name).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 }
