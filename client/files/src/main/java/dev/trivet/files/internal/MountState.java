@@ -1,12 +1,13 @@
 package dev.trivet.files.internal;
 
-import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.StoredFiles;
 import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.content.VolumeSpace;
 import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.internal.holders.FramedHolders;
+import dev.trivet.files.internal.holders.HolderNetwork;
 import dev.trivet.files.internal.names.ExtendedAttributes;
 import dev.trivet.files.internal.names.InodeAttributes;
 import dev.trivet.files.internal.names.Namespace;
@@ -59,7 +60,11 @@ public record MountState(
   public static MountState open(VolumeSession session, Settings settings) {
     SessionCluster cluster = new SessionCluster(session);
     return open(
-        cluster, session.isShared() ? null : cluster, session.frames(), session.syncs(), settings);
+        cluster,
+        session.isShared() ? null : cluster,
+        FramedHolders.over(session.frames()),
+        session.syncs(),
+        settings);
   }
 
   /** As the other, for a shared volume on any cluster. The journal is not replicated. */
@@ -67,14 +72,19 @@ public record MountState(
     return open(cluster, null, null, new SyncCounts(), settings);
   }
 
+  /** As the other, with a journal that may be replicated. */
+  public static MountState openShared(Cluster cluster, HolderNetwork holders, Settings settings) {
+    return open(cluster, null, holders, new SyncCounts(), settings);
+  }
+
   private static MountState open(
       Cluster cluster,
       @Nullable MetadataSource exclusive,
-      @Nullable FrameClient frames,
+      @Nullable HolderNetwork holders,
       SyncCounts syncs,
       Settings settings) {
     StoredFiles store = new StoredFiles(cluster, exclusive == null);
-    Journal journal = Journal.start(store, settings.linger(), frames);
+    Journal journal = Journal.startReplicated(store, settings.linger(), holders);
     MetadataCache cache =
         exclusive != null
             ? new MetadataCache(exclusive, journal::committedSequence, settings.cacheBytes())

@@ -1,5 +1,6 @@
 package dev.trivet.mount.cache;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -8,6 +9,7 @@ import java.util.Set;
 public final class InodeSet {
   private static final int MAX_INODES = 65_536;
 
+  @GuardedBy("this")
   private final Set<Long> inodes = new HashSet<>();
 
   public synchronized void add(long inode) {

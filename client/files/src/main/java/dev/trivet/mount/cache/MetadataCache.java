@@ -2,6 +2,8 @@ package dev.trivet.mount.cache;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
@@ -72,6 +74,7 @@ public final class MetadataCache {
     this.feed = new FeedUpdates(entries);
     this.loader = new Loader(this, entries, feed, reads, committedSequence);
     this.whenGone = whenGone;
+    LockOrder.register(LockRank.CACHE, this);
   }
 
   /**
@@ -79,6 +82,7 @@ public final class MetadataCache {
    * do all its lookups before its first change.
    */
   public <T extends @Nullable Object> T run(Supplier<T> body) {
+    assert LockOrder.mayTake(LockRank.CACHE);
     long began = Long.MAX_VALUE;
     while (true) {
       try {

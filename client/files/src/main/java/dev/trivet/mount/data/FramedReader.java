@@ -2,6 +2,7 @@ package dev.trivet.mount.data;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.ExtentSlice;
@@ -33,6 +34,7 @@ final class FramedReader {
   private final LogPositions positions;
 
   /** Of the response to the last mutation. */
+  @GuardedBy("this")
   private long lastIndex;
 
   FramedReader(NearestCalls calls, long sessionId, LogPositions positions) {

@@ -2,6 +2,7 @@ package dev.trivet.mount.data;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -58,7 +59,8 @@ final class ReadAhead {
   private final BufferPool memory;
   private final Executor executor;
 
-  /** By inode, least recently read first. Guarded by this, as are their fields. */
+  /** By inode, least recently read first. The monitor also guards their fields. */
+  @GuardedBy("this")
   private final SequencedMap<Long, Scan> scans = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
@@ -139,6 +141,7 @@ final class ReadAhead {
     return covering;
   }
 
+  @GuardedBy("this")
   private void extend(long inode, Scan scan) {
     if (scan.chunks.stream().anyMatch(chunk -> chunk.isLast)) {
       return;
@@ -190,7 +193,11 @@ final class ReadAhead {
 
     private final CompletableFuture<Void> fetched = new CompletableFuture<>();
     private final ByteBuffer buffer;
+
+    @GuardedBy("this")
     private int consumed;
+
+    @GuardedBy("this")
     private boolean isFreed;
 
     Chunk(long offset, ByteBuffer buffer) {

@@ -1,5 +1,6 @@
 package dev.trivet.mount.data;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.frames.ExtentSlice;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.files.Slice;
@@ -29,9 +30,17 @@ final class SliceCache {
   private static final int MISSES_TO_RELOAD = 32;
 
   private final long maxBytes;
+
+  @GuardedBy("this")
   private final NavigableMap<Key, Cached> windows = new TreeMap<>();
+
+  @GuardedBy("this")
   private final SequencedSet<Cached> byLastRead = new LinkedHashSet<>();
+
+  @GuardedBy("this")
   private long bytes;
+
+  @GuardedBy("this")
   private long mounts;
 
   /** A file of a mount. */
@@ -156,12 +165,14 @@ final class SliceCache {
         .forEach(this::remove);
   }
 
+  @GuardedBy("this")
   private Collection<Cached> overlapping(FileId file, long from, long to) {
     return from < 0 || from >= to
         ? List.of()
         : windows.subMap(new Key(file, SliceWindow.startOf(from)), new Key(file, to)).values();
   }
 
+  @GuardedBy("this")
   private Cached touch(Key key) {
     Cached cached = windows.get(key);
     if (cached == null) {
@@ -174,17 +185,20 @@ final class SliceCache {
     return cached;
   }
 
+  @GuardedBy("this")
   private void changed(Cached cached) {
     cached.version++;
     bytes += cached.cost();
   }
 
+  @GuardedBy("this")
   private void evict() {
     while (bytes > maxBytes) {
       remove(byLastRead.getFirst());
     }
   }
 
+  @GuardedBy("this")
   private void remove(Cached cached) {
     cached.version++;
     bytes -= cached.cost();

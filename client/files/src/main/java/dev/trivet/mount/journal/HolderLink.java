@@ -2,9 +2,8 @@ package dev.trivet.mount.journal;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.frames.Frames;
+import dev.trivet.files.internal.holders.HolderNetwork;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -23,7 +22,7 @@ final class HolderLink {
   private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   final long holder;
-  final FrameConnection connection;
+  final HolderNetwork.Connection connection;
 
   // Of the last append.
   private long epoch;
@@ -31,8 +30,8 @@ final class HolderLink {
   private long sentNanos;
   private boolean isRejected;
 
-  HolderLink(FrameConnection connection) {
-    this.holder = Long.parseUnsignedLong(connection.incarnation(), 16);
+  HolderLink(HolderNetwork.Connection connection) {
+    this.holder = connection.holder();
     this.connection = connection;
   }
 
@@ -57,7 +56,7 @@ final class HolderLink {
     sentNanos = nowNanos;
     isRejected = false;
     try {
-      connection.send(Frames.JOURNAL_APPEND, append);
+      connection.send(append);
     } catch (TrivetException e) {
       failed(quorum, e);
     }
@@ -66,7 +65,7 @@ final class HolderLink {
   /** Counts the response if it has arrived. */
   void poll(AppendQuorum quorum, long nowNanos) {
     try {
-      if (isBusy() && connection.poll() != null) {
+      if (isBusy() && connection.poll()) {
         quorum.acknowledge(holder, epoch, last);
       } else if (isSlowerThan(RESPONSE_LIMIT_NANOS, nowNanos)) {
         connection.close();

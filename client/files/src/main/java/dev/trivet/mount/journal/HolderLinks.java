@@ -2,8 +2,9 @@ package dev.trivet.mount.journal;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.client.internal.frames.FrameClient;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.holders.HolderNetwork;
 import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.proto.journal.JournalRecord;
 import java.time.Duration;
@@ -25,16 +26,20 @@ final class HolderLinks {
   private static final Logger LOG = LoggerFactory.getLogger(HolderLinks.class);
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
-  private final FrameClient frames;
+  private final HolderNetwork network;
   private final Map<Long, HolderLink> links = new ConcurrentHashMap<>();
 
-  // Guarded by this.
+  @GuardedBy("this")
   private final Set<String> connecting = new HashSet<>();
+
+  @GuardedBy("this")
   private final Map<String, Long> lastMemberAt = new HashMap<>();
+
+  @GuardedBy("this")
   private List<Long> holders = List.of();
 
-  HolderLinks(FrameClient frames) {
-    this.frames = frames;
+  HolderLinks(HolderNetwork network) {
+    this.network = network;
   }
 
   /** The link may be closed. */
@@ -49,7 +54,7 @@ final class HolderLinks {
       return;
     }
     // Behind NAT, only the configured endpoints are reachable.
-    Set<String> endpoints = new HashSet<>(frames.endpoints());
+    Set<String> endpoints = new HashSet<>(network.endpoints());
     endpoints.addAll(journal.getAddressesList());
     for (String endpoint : endpoints) {
       if (!isConnected(lastMemberAt.getOrDefault(endpoint, 0L)) && connecting.add(endpoint)) {
@@ -63,6 +68,7 @@ final class HolderLinks {
     lastMemberAt.clear();
   }
 
+  @GuardedBy("this")
   private void retain(List<Long> wanted) {
     holders = wanted;
     for (HolderLink link : List.copyOf(links.values())) {
@@ -80,7 +86,7 @@ final class HolderLinks {
 
   private void connect(String endpoint) {
     try {
-      add(endpoint, new HolderLink(frames.connect(endpoint, CONNECT_LIMIT)));
+      add(endpoint, new HolderLink(network.connect(endpoint, CONNECT_LIMIT)));
     } catch (TrivetException e) {
       LOG.debug(
           getMarker("HolderLinks.connect-failed"),

@@ -2,10 +2,16 @@ package dev.trivet.mount.journal;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.holders.FramedHolders;
+import dev.trivet.files.internal.holders.HolderNetwork;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.files.internal.threads.Threads;
+import dev.trivet.internal.Internal;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -56,36 +62,50 @@ public final class Journal implements AutoCloseable {
 
   private final long lingerNanos;
   private final @Nullable JournalReplicator replicator;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock lock = LockOrder.newLock(LockRank.JOURNAL);
   private final Condition hasWork = lock.newCondition();
   private final Condition hasRoom = lock.newCondition();
 
   /** All uncommitted entries; {@code unsent} is the suffix that the sender has not taken. */
+  @GuardedBy("lock")
   private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
 
+  @GuardedBy("lock")
   private final Deque<JournalEntry> unsent = new ArrayDeque<>();
+
+  @GuardedBy("lock")
   private final Queue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
+
+  @GuardedBy("lock")
   private final Budget.Share share = ENTRIES.share();
+
+  @GuardedBy("lock")
   private long smallBytes;
+
+  @GuardedBy("lock")
   private long unsentSmallBytes;
 
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
+  @GuardedBy("lock")
   private long promptSequence;
 
   private volatile long lastSequence;
   private volatile long committedSequence;
 
   /** Entries up to this one are sent without delay. */
+  @GuardedBy("lock")
   private long urgentSequence;
 
   /** Why the journal is stalled or has failed. */
+  @GuardedBy("lock")
   private @Nullable TrivetException error;
 
+  @GuardedBy("lock")
   private boolean isClosed;
 
-  private Journal(Duration linger, @Nullable FrameClient frames) {
-    this.replicator = frames == null ? null : new JournalReplicator(frames, this::entriesAfter);
+  private Journal(Duration linger, @Nullable HolderNetwork holders) {
+    this.replicator = holders == null ? null : new JournalReplicator(holders, this::entriesAfter);
     this.lingerNanos = linger.toNanos();
   }
 
@@ -105,7 +125,14 @@ public final class Journal implements AutoCloseable {
    */
   public static Journal start(
       CheckpointTarget target, Duration linger, @Nullable FrameClient frames) {
-    Journal journal = new Journal(linger, frames);
+    return startReplicated(target, linger, FramedHolders.over(frames));
+  }
+
+  /** As the other, for holders on any network. */
+  @Internal
+  public static Journal startReplicated(
+      CheckpointTarget target, Duration linger, @Nullable HolderNetwork holders) {
+    Journal journal = new Journal(linger, holders);
     JournalReplicator replicator = journal.replicator;
     return journal.startSender(
         target,
@@ -149,6 +176,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
+  @GuardedBy("lock")
   private long add(JournalEntry entry) {
     entry.sequence = lastSequence + 1;
     entry.appendedNanos = System.nanoTime();
@@ -238,6 +266,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
+  @GuardedBy("lock")
   private void hurry(long sequence) {
     urgentSequence = Math.max(urgentSequence, sequence);
     hasWork.signal();
@@ -263,10 +292,12 @@ public final class Journal implements AutoCloseable {
     }
   }
 
+  @GuardedBy("lock")
   private boolean isFull() {
     return uncommitted.size() >= MAX_ENTRIES || smallBytes >= MAX_SMALL_BYTES || !share.hasRoom(1);
   }
 
+  @GuardedBy("lock")
   private void requireNoError() {
     if (error != null) {
       throw error;
@@ -308,12 +339,14 @@ public final class Journal implements AutoCloseable {
     }
   }
 
+  @GuardedBy("lock")
   private List<JournalEntry> nextBatch() {
     List<JournalEntry> batch = Batches.removeFirst(unsent);
     unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
     return batch;
   }
 
+  @GuardedBy("lock")
   private boolean isDue() {
     return !unsent.isEmpty()
         && (unsent.getFirst().sequence <= urgentSequence
@@ -321,12 +354,14 @@ public final class Journal implements AutoCloseable {
             || lingerLeftNanos() <= 0);
   }
 
+  @GuardedBy("lock")
   private boolean isWorthSending() {
     return unsent.size() >= Batches.MAX_OPERATIONS
         || unsentSmallBytes >= Batches.MAX_SHARED_BYTES
         || isFull();
   }
 
+  @GuardedBy("lock")
   private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
@@ -376,6 +411,7 @@ public final class Journal implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    assert LockOrder.mayTake(LockRank.CACHE);
     released.forEach(waiter -> waiter.future().complete(null));
   }
 
@@ -402,6 +438,7 @@ public final class Journal implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    assert LockOrder.mayTake(LockRank.CACHE);
     failed.forEach(future -> future.completeExceptionally(cause));
     if (isFinal && replicator != null) {
       replicator.close();

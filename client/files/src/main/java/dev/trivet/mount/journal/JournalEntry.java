@@ -1,6 +1,8 @@
 package dev.trivet.mount.journal;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Write;
@@ -136,6 +138,7 @@ public final class JournalEntry {
   }
 
   void committed(OperationResult result) {
+    assert LockOrder.mayTake(LockRank.CACHE);
     listener.committed(sequence, result);
     if (decision != null) {
       decision.complete(result);

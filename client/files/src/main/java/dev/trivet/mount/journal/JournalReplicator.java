@@ -1,18 +1,16 @@
 package dev.trivet.mount.journal;
 
-import dev.trivet.client.internal.frames.FrameClient;
-import dev.trivet.client.internal.frames.FrameConnection;
-import dev.trivet.client.internal.frames.FrameWaiter;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.holders.HolderNetwork;
 import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -43,25 +41,35 @@ final class JournalReplicator {
    */
   private static final Semaphore MOUNTS = new Semaphore(Budget.heapPart(8 << 20, 64));
 
-  private static final Executor IN_A_SECOND =
-      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Threads::execute);
+  private static final Duration MAINTENANCE_INTERVAL = Duration.ofSeconds(1);
 
   /** The entries from {@code after + 1} to {@code last}, encoded. */
   private record Append(long after, long last, ByteBuffer bytes) {}
 
   private final LongFunction<List<JournalEntry>> entriesAfter;
+  private final HolderNetwork network;
   private final HolderLinks links;
   private volatile JournalRecord journal = JournalRecord.getDefaultInstance();
   private volatile boolean isWanted;
   private volatile boolean isWorking;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private int syncCount;
+
+  @GuardedBy("this")
   private long lastSyncNanos = System.nanoTime();
+
+  @GuardedBy("this")
   private long durable;
+
+  @GuardedBy("this")
   private boolean isSending;
+
+  @GuardedBy("this")
   private boolean isClosed;
-  private @Nullable FrameWaiter waiter;
+
+  @GuardedBy("this")
+  private HolderNetwork.@Nullable Waiter waiter;
 
   /** Confined to the thread that is sending. */
   private AppendQuorum quorum = new AppendQuorum(journal);
@@ -69,8 +77,9 @@ final class JournalReplicator {
   /**
    * @param entriesAfter the uncommitted entries that follow one directly
    */
-  JournalReplicator(FrameClient frames, LongFunction<List<JournalEntry>> entriesAfter) {
-    this.links = new HolderLinks(frames);
+  JournalReplicator(HolderNetwork network, LongFunction<List<JournalEntry>> entriesAfter) {
+    this.network = network;
+    this.links = new HolderLinks(network);
     this.entriesAfter = entriesAfter;
   }
 
@@ -94,7 +103,7 @@ final class JournalReplicator {
 
   /** Returns whether the entries up to this one are durable now. */
   boolean sync(long sequence) {
-    FrameWaiter turn;
+    HolderNetwork.Waiter turn;
     synchronized (this) {
       countSync();
       try {
@@ -128,8 +137,8 @@ final class JournalReplicator {
     }
   }
 
-  private boolean replicate(long sequence, FrameWaiter turn) {
-    List<FrameConnection> busy = new ArrayList<>();
+  private boolean replicate(long sequence, HolderNetwork.Waiter turn) {
+    List<HolderNetwork.Connection> busy = new ArrayList<>();
     while (true) {
       JournalRecord current = journal;
       if (current.getApplied() >= sequence || current.getState() != JournalRecord.State.OPEN) {
@@ -164,7 +173,7 @@ final class JournalReplicator {
    * @return how many holders have the entry or can be expected to get it
    */
   private int send(
-      JournalRecord current, long sequence, long nowNanos, List<FrameConnection> busy) {
+      JournalRecord current, long sequence, long nowNanos, List<HolderNetwork.Connection> busy) {
     int expected = 0;
     Append append = null;
     for (long holder : quorum.holders()) {
@@ -201,6 +210,7 @@ final class JournalReplicator {
         after, after + append.getEntriesCount(), ByteBuffer.wrap(append.toByteArray()));
   }
 
+  @GuardedBy("this")
   private void countSync() {
     long now = System.nanoTime();
     syncCount =
@@ -208,27 +218,39 @@ final class JournalReplicator {
     lastSyncNanos = now;
     if (syncCount == FREQUENT_SYNCS && !isWanted && !isClosed && MOUNTS.tryAcquire()) {
       try {
-        waiter = new FrameWaiter();
+        waiter = network.newWaiter();
       } catch (TrivetException unused) {
         // The process has no descriptor left, which must not fail an fsync.
         MOUNTS.release();
         return;
       }
       isWanted = true;
-      maintain();
+      links.connect(journal);
+      Threads.start("journal-links", this::maintainWhileWanted);
     }
   }
 
-  /** Runs every second while a journal is wanted. */
-  private synchronized void maintain() {
+  private void maintainWhileWanted() {
+    try {
+      do {
+        Thread.sleep(MAINTENANCE_INTERVAL);
+      } while (maintain());
+    } catch (InterruptedException unused) {
+      close();
+    }
+  }
+
+  /** Returns whether a journal is still wanted. */
+  private synchronized boolean maintain() {
     if (isClosed || (!isSending && System.nanoTime() - lastSyncNanos > IDLE_NANOS)) {
       disconnect();
     } else {
-      IN_A_SECOND.execute(this::maintain);
       links.connect(journal);
     }
+    return isWanted;
   }
 
+  @GuardedBy("this")
   private void disconnect() {
     isWanted = false;
     isWorking = false;

@@ -1,5 +1,7 @@
 package dev.trivet.mount.space;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 /**
  * A lower bound of the free space under one limit: the last measurement minus all that was charged
  * and may not have been part of it. Starts with no room. Safe for many threads.
@@ -7,12 +9,15 @@ package dev.trivet.mount.space;
 public final class Allowance {
   public static final long UNLIMITED = 1L << 62;
 
+  @GuardedBy("this")
   private long roomBytes;
 
   /** Charged and not settled. */
+  @GuardedBy("this")
   private long pendingBytes;
 
   /** All that was ever settled; may wrap around. */
+  @GuardedBy("this")
   private long settledBytes;
 
   public synchronized long room() {

@@ -3,6 +3,8 @@ package dev.trivet.mount.shared;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
@@ -79,6 +81,7 @@ public final class KernelPages {
    */
   KernelPages(LongPredicate isOpen) {
     this.isOpen = isOpen;
+    LockOrder.register(LockRank.FRONT_END, this);
   }
 
   /** Until this is called, the kernel has nothing cached. */

@@ -1,5 +1,7 @@
 package dev.trivet.files.internal.changes;
 
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.ReserveInodes;
@@ -20,7 +22,7 @@ public final class InodeNumbers {
 
   private final Changes changes;
   private final Ownership ownership;
-  private final ReentrantLock reserving = new ReentrantLock();
+  private final ReentrantLock reserving = LockOrder.newLock(LockRank.INODE_NUMBERS);
 
   /** Guarded by the cache's lock. */
   private int declined;

@@ -8,6 +8,8 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Ownership;
 import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
@@ -229,6 +231,7 @@ public final class VolumeSpace {
 
   private <T> T admitAlone(
       long quotaBytes, long diskBytes, Supplier<T> fitting, AtLimit<T> atLimit) {
+    assert LockOrder.mayTake(LockRank.ADMISSION);
     admission.readLock().lock();
     try {
       if (tryCharge(quotaBytes, diskBytes)) {

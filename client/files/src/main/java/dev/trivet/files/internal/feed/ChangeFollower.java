@@ -7,6 +7,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequest;
@@ -50,7 +52,7 @@ public final class ChangeFollower {
   }
 
   private final Cluster cluster;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock lock = LockOrder.newLock(LockRank.FOLLOWER);
   private final Condition hasNews = lock.newCondition();
 
   // Written under the lock.
@@ -208,7 +210,8 @@ public final class ChangeFollower {
     }
   }
 
-  @GuardedBy("lock") private void applyChange(VolumeChange change, long index) {
+  @GuardedBy("lock")
+  private void applyChange(VolumeChange change, long index) {
     if (change.getPosition() <= applied) {
       return;
     }

@@ -3,6 +3,8 @@ package dev.trivet.files.internal.feed;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.MountUpdateResult;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
@@ -14,7 +16,7 @@ public final class MountUpdater {
   private final Cluster cluster;
 
   /** One numbered update is in flight at a time. */
-  private final ReentrantLock numbering = new ReentrantLock(true);
+  private final ReentrantLock numbering = LockOrder.newFairLock(LockRank.UPDATES);
 
   private final AtomicLong sequence = new AtomicLong();
   private final AtomicLong acknowledged = new AtomicLong();

@@ -1,5 +1,6 @@
 package dev.trivet.files.internal.locks;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,14 @@ final class ClosingMarks {
   private record Mark(long value, long createdTick, long closedTick) {}
 
   private final long prefix = ThreadLocalRandom.current().nextLong(1, Integer.MAX_VALUE);
+
+  @GuardedBy("this")
   private final Map<Long, Mark> byInode = new HashMap<>();
+
+  @GuardedBy("this")
   private int counter;
+
+  @GuardedBy("this")
   private long ticks;
 
   /** Whether the same mount has seen another close, which proves that the file was still open. */

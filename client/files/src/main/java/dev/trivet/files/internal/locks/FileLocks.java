@@ -5,6 +5,8 @@ import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.feed.ChangeFollower;
 import dev.trivet.files.internal.feed.MountUpdater;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
@@ -57,7 +59,7 @@ public final class FileLocks {
 
   /** Serializes the changes of some files' locks. */
   private static final class Stripe {
-    final ReentrantLock lock = new ReentrantLock();
+    final ReentrantLock lock = LockOrder.newLock(LockRank.FILE_LOCKS);
     final AtomicLong changes = new AtomicLong();
     volatile long yieldsUntilNanos = System.nanoTime();
   }

@@ -3,6 +3,8 @@ package dev.trivet.files.internal.sharing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.files.internal.changes.Ownership;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.posix.Modes;
@@ -62,11 +64,13 @@ final class EntryLeases {
   private final Lease anyName = new Lease();
 
   /** By inode, and by the negated number of a directory; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
 
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
-  @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
+  @GuardedBy("this")
+  private final Deque<Revoked> revoked = new ArrayDeque<>();
 
   /**
    * @param nanoTime the clock by which the kernel expires names
@@ -77,11 +81,13 @@ final class EntryLeases {
     this.nanoTime = nanoTime;
     this.changedByOthers = new RecentInodes(nanoTime);
     this.volatileDirectories = new RecentInodes(nanoTime);
+    LockOrder.register(LockRank.FRONT_END, this);
   }
 
   /** Whether the kernel may cache a name. The same thread must then call {@link #responded}. */
   synchronized boolean grant(
       long parent, ByteString name, @Nullable Attributes found, long nowEpochNanos) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     if (ownership.ownsAll()) {
       addToResponse(anyName);
       return true;
@@ -118,16 +124,19 @@ final class EntryLeases {
 
   /** A rename is about to move a name into a directory, with what is left of its lease. */
   synchronized void movingInto(long directory) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     lease(-directory).endNanos = nanoTime.getAsLong() + LEASE.toNanos();
   }
 
   /** Whether the kernel may have cached a name of a directory. */
   synchronized boolean hasNameIn(long directory) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     Lease lease = leases.get(-directory);
     return lease != null && !isOver(lease);
   }
 
   synchronized void removeExpired() {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     while (!leases.isEmpty() && isOver(leases.firstEntry().getValue())) {
       leases.pollFirstEntry();
     }
@@ -135,6 +144,7 @@ final class EntryLeases {
 
   /** The calling thread has sent its response, so the leases in it begin to run out. */
   void responded() {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     List<Lease> sent = unsent.remove(Thread.currentThread());
     if (sent != null) {
       synchronized (this) {
@@ -148,6 +158,7 @@ final class EntryLeases {
 
   /** Must be called for each change of another mount, after it was applied to the cache. */
   synchronized void revoke(VolumeChange change) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     changedByOthers.addAll(change.getNamesList().stream().map(NameChange::getParent).toList());
     for (NameChange name : change.getNamesList()) {
       Lease lease = leases.remove(name.getPreviousInode());
@@ -160,12 +171,14 @@ final class EntryLeases {
 
   /** The kernel may have cached any name until now, which all later changes must wait for. */
   synchronized void revokeAll(long nextPosition) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     anyName.endNanos = nanoTime.getAsLong() + LEASE.toNanos();
     revoked.add(new Revoked(nextPosition, anyName));
   }
 
   /** The last of the applied changes that has outdated no name in the kernel's cache. */
   synchronized long acknowledgeable(long applied) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     while (!revoked.isEmpty() && isOver(revoked.getFirst().lease())) {
       revoked.removeFirst();
     }

@@ -1,6 +1,8 @@
 package dev.trivet.files.internal.sharing;
 
 import dev.trivet.files.internal.feed.ChangeFollower;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.VolumeChange;
 import java.util.List;
@@ -22,6 +24,7 @@ record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, Front
       return;
     }
     parts.leases().revoke(change);
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     frontEnd.changed(change);
     // The cache has dropped the offered inodes, so any later use reads them, which ends the offer.
     List<Long> used = change.getOfferedList().stream().filter(this::isInUse).toList();

@@ -9,6 +9,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Ownership;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.ReturnState;
 import java.time.Duration;
@@ -49,9 +51,10 @@ final class Returns {
   private final Grants grants;
   private final NewFiles newFiles;
   private final Semaphore wakeUps = new Semaphore(0);
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock lock = LockOrder.newLock(LockRank.RETURNS);
 
-  @GuardedBy("lock") private long nextIdleNanos;
+  @GuardedBy("lock")
+  private long nextIdleNanos;
 
   Returns(Parts parts, Acknowledger acknowledger, Grants grants) {
     this.parts = parts;
@@ -124,7 +127,8 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock") private void returnRecalled(List<Long> recalled) {
+  @GuardedBy("lock")
+  private void returnRecalled(List<Long> recalled) {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
@@ -180,14 +184,16 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock") private void giveUp(RangeSet<Long> inodes) {
+  @GuardedBy("lock")
+  private void giveUp(RangeSet<Long> inodes) {
     if (!inodes.isEmpty()) {
       appendReturn(inodes);
       changes.drain();
     }
   }
 
-  @GuardedBy("lock") private void appendReturn(RangeSet<Long> inodes) {
+  @GuardedBy("lock")
+  private void appendReturn(RangeSet<Long> inodes) {
     whilePaused(
         inodes::contains,
         () -> {

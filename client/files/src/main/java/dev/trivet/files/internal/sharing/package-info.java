@@ -11,8 +11,7 @@
  * <p>{@code Grants} gains ownership and {@code Returns} gives it up. While an owner uses an inode,
  * no other mount caches, opens or locks it.
  *
- * <p>Locks are taken in this order: that of {@code Returns}, a file's locks, the follower's, the
- * front end's or the leases', the cache's, the journal's.
+ * <p>Locks are taken in the order of {@link dev.trivet.files.internal.threads.LockRank}.
  */
 @NullMarked
 package dev.trivet.files.internal.sharing;
