@@ -1,5 +1,6 @@
 package dev.trivet.local;
 
+import dev.trivet.internal.CheckedJvms;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,6 +97,7 @@ public final class LocalCluster implements AutoCloseable {
     if (!iterations.isEmpty()) {
       java.add("-Dtrivet.password-iterations=" + iterations);
     }
+    java.addAll(CheckedJvms.inheritedFlags());
     java.addAll(moreFlags);
     String classes = System.getProperty("java.class.path");
     String libraries = System.getProperty("trivet.libraries", "");

@@ -12,6 +12,7 @@ import dev.trivet.chaos.report.JsonReport;
 import dev.trivet.chaos.report.Run;
 import dev.trivet.chaos.workload.HistoryWorkload;
 import dev.trivet.chaos.workload.Registers;
+import dev.trivet.internal.CheckedJvms;
 import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -159,13 +160,22 @@ public final class Chaos implements Callable<Integer> {
           command.commandLine().getParseResult().originalArgs(), seed);
     }
     boolean isLitter = isList && !Files.exists(environmentOptions.folder());
+    String inherited = System.getProperty(CheckedJvms.PROPERTY, "");
+    // A planted bug is for the checkers to find.
+    System.setProperty(
+        CheckedJvms.PROPERTY, plantName == null ? assertionReports().toString() : "");
     try {
       return here();
     } finally {
+      System.setProperty(CheckedJvms.PROPERTY, inherited);
       if (isLitter) {
         Folders.deleteTree(environmentOptions.folder());
       }
     }
+  }
+
+  private Path assertionReports() {
+    return environmentOptions.folder().resolve("assertions");
   }
 
   private int here() throws IOException, InterruptedException {
@@ -177,7 +187,7 @@ public final class Chaos implements Callable<Integer> {
       workloads = workloads.isEmpty() ? planted.workloads() : workloads;
     }
     List<FaultKind> wanted = wanted();
-    Files.createDirectories(environmentOptions.folder());
+    Files.createDirectories(assertionReports());
     try (Environment environment = environmentOptions.open(flags)) {
       List<FaultKind> possible = new ArrayList<>();
       List<ChaosReport.LeftOut> leftOut = new ArrayList<>();

@@ -1,9 +1,11 @@
 package dev.trivet.chaos;
 
 import dev.trivet.chaos.control.Descendants;
+import dev.trivet.internal.CheckedJvms;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +27,11 @@ public final class ChaosMain {
   private record Subcommand(String names, String mainClass, String arguments, String summary) {
     List<String> spellings() {
       return List.of(names.split(" ", -1));
+    }
+
+    /** Runs of {@link Chaos} enable assertions themselves, and measurements have none. */
+    boolean needsAssertions() {
+      return mainClass.matches("(scenario|endurance)\\..*|scaleout\\.ScaleOut");
     }
   }
 
@@ -149,6 +156,12 @@ public final class ChaosMain {
           "trivet chaos " + subcommand.spellings().getFirst() + " needs a source checkout");
       System.exit(USAGE_ERROR);
       return;
+    }
+    if (subcommand.needsAssertions() && System.getProperty(CheckedJvms.PROPERTY) == null) {
+      Path reports = Files.createTempDirectory("trivet-assertions");
+      // It stays if it has a report.
+      reports.toFile().deleteOnExit();
+      System.setProperty(CheckedJvms.PROPERTY, reports.toString());
     }
     try {
       var _ = program.getMethod("main", String[].class).invoke(null, (Object) arguments);

@@ -1,5 +1,6 @@
 package dev.trivet.chaos;
 
+import dev.trivet.chaos.check.Finding;
 import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.check.LogLines;
 import dev.trivet.chaos.check.Outcome;
@@ -211,6 +212,7 @@ final class ChaosRun {
       judgements.add(journal.judge());
     }
     judgements.add(terms.judge());
+    judgements.addAll(judgeAssertions(environment.failedAssertions()));
     judgements.add(new ReplicaHashes(environment).judge());
     judgements.add(
         Vacuity.check(
@@ -220,6 +222,16 @@ final class ChaosRun {
       judgements.add(LogLines.check(saidByNodes(), namesOfFaults()));
     }
     return judgements;
+  }
+
+  /** Nothing if none has failed, because not every environment enables them. */
+  static List<Judgement> judgeAssertions(List<String> failures) {
+    List<Finding> findings =
+        failures.stream().map(each -> new Finding("assertions hold", each, List.of())).toList();
+    return findings.isEmpty()
+        ? List.of()
+        : List.of(
+            new Judgement("assertions", Outcome.BROKEN, findings, findings.size() + " failed"));
   }
 
   /** The evidence of each fault. Faults that were skipped because the run ended early have none. */

@@ -33,6 +33,14 @@ final class ChaosRunTest {
   }
 
   @Test
+  void aFailedAssertionBreaksTheRun() {
+    assertThat(ChaosRun.judgeAssertions(List.of())).isEmpty();
+    assertThat(ChaosRun.judgeAssertions(List.of("an assertion failed")))
+        .extracting(Judgement::outcome)
+        .containsExactly(Outcome.BROKEN);
+  }
+
+  @Test
   void faultsThatWereToComeAndDidNotAreMissed() {
     ChaosReport.Step step =
         new ChaosReport.Step(

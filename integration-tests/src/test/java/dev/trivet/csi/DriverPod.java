@@ -3,6 +3,7 @@ package dev.trivet.csi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.internal.CheckedJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,11 @@ record DriverPod(Process process, Path log) implements AutoCloseable {
     ProcessBuilder builder =
         new ProcessBuilder(
             Stream.concat(Stream.of(entrypoint.toString()), Stream.of(arguments)).toList());
-    builder.environment().put("TRIVET_JVM_OPTIONS", "-XX:TieredStopAtLevel=1");
+    builder
+        .environment()
+        .put(
+            "TRIVET_JVM_OPTIONS",
+            "-XX:TieredStopAtLevel=1 " + String.join(" ", CheckedJvms.inheritedFlags()));
     return new DriverPod(
         builder.redirectErrorStream(true).redirectOutput(log.toFile()).start(), log);
   }

@@ -3,6 +3,7 @@ package dev.trivet.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.internal.CheckedJvms;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.logs.LogOptions;
@@ -62,6 +63,7 @@ final class NodeExitIT {
         new ArrayList<>(
             LocalCluster.java(
                 List.of(QUICK_START, "-Xmx32m", "-XX:" + jvmExits + "ExitOnOutOfMemoryError")));
+    command.remove(CheckedJvms.CRASH_FLAG);
     command.addAll(List.of(Failing.class.getName(), way));
     Path log = directory.resolve("log");
     Process process =

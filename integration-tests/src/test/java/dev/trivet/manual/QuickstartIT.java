@@ -2,6 +2,7 @@ package dev.trivet.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.internal.CheckedJvms;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestDistribution;
 import java.io.IOException;
@@ -111,7 +112,7 @@ final class QuickstartIT {
         .environment()
         .put(
             "TRIVET_JVM_OPTIONS",
-            Stream.of("trivet.cache", "trivet.libraries")
+            Stream.of("trivet.cache", "trivet.libraries", CheckedJvms.PROPERTY)
                 .filter(name -> System.getProperty(name) != null)
                 .map(name -> "-D" + name + "=" + System.getProperty(name))
                 .collect(Collectors.joining(" ")));

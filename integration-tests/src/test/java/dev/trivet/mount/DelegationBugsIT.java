@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.internal.CheckedJvms;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.mount.DelegationModelIT.Scenario;
 import java.io.File;
@@ -115,6 +116,7 @@ final class DelegationBugsIT {
             LocalCluster.java(List.of("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory)));
     // An AOT cache would hold the unmodified class.
     command.removeIf(flag -> flag.startsWith("-XX:AOTCache"));
+    command.remove(CheckedJvms.CRASH_FLAG);
     command.add(directory + File.pathSeparator + command.removeLast());
     command.addAll(List.of(DelegationBugsIT.class.getName(), scenario.name()));
     Path output = directory.resolve("output");

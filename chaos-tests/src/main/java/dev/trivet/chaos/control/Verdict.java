@@ -1,5 +1,8 @@
 package dev.trivet.chaos.control;
 
+import dev.trivet.internal.CheckedJvms;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The last lines and the exit code of a chaos program. */
@@ -9,8 +12,10 @@ public final class Verdict {
 
   private Verdict() {}
 
-  /** Exits with code 0 if every guarantee held, and with 7 otherwise. */
-  public static void end(List<String> broken) {
+  /** Exits with code 0 if every guarantee and assertion held, and with 7 otherwise. */
+  public static void end(List<String> violations) throws IOException {
+    List<String> broken = new ArrayList<>(CheckedJvms.takeFailures());
+    broken.addAll(violations);
     broken.stream().limit(LINES_SHOWN).forEach(line -> System.out.println("BROKEN " + line));
     if (broken.size() > LINES_SHOWN) {
       System.out.println("BROKEN and " + (broken.size() - LINES_SHOWN) + " more");

@@ -1,5 +1,6 @@
 package dev.trivet.chaos.environment;
 
+import dev.trivet.internal.CheckedJvms;
 import dev.trivet.testcontainers.internal.NodeAddress;
 import dev.trivet.testcontainers.internal.NodeContainer;
 import dev.trivet.testcontainers.internal.Nodes;
@@ -57,6 +58,7 @@ public final class Containers implements Environment {
     }
     containers = new Nodes(DockerImageName.parse(image), addresses, List.of());
     for (NodeContainer container : containers.containers()) {
+      container.addEnv("TRIVET_JVM_OPTIONS", String.join(" ", CheckedJvms.containerFlags()));
       nodes.add(new ContainerNode(container.withImagePullPolicy(_ -> false)));
       s3Endpoints.add(container.address().s3Endpoint().getAuthority());
     }
@@ -93,6 +95,18 @@ public final class Containers implements Environment {
     for (ContainerNode node : nodes) {
       node.start();
     }
+  }
+
+  @Override
+  public List<String> failedAssertions() throws IOException {
+    List<String> failures = new ArrayList<>(Environment.super.failedAssertions());
+    for (ContainerNode node : nodes) {
+      String log = node.isCreated() ? node.logs() : "";
+      if (log.contains(CheckedJvms.FAILURE)) {
+        failures.add("an assertion failed in " + node.name() + CheckedJvms.describe(log));
+      }
+    }
+    return failures;
   }
 
   @Override

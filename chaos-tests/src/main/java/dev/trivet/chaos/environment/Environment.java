@@ -1,5 +1,6 @@
 package dev.trivet.chaos.environment;
 
+import dev.trivet.internal.CheckedJvms;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,11 @@ public interface Environment extends AutoCloseable {
         .map(lacking()::get)
         .distinct()
         .collect(Collectors.joining("; "));
+  }
+
+  /** Those of the nodes and of the mounts, since the last call. */
+  default List<String> failedAssertions() throws IOException {
+    return CheckedJvms.takeFailures();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.trivet.mount.internal.process;
 
 import com.google.common.base.Splitter;
+import dev.trivet.internal.CheckedJvms;
 import java.io.File;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -47,6 +48,7 @@ public final class ChildJvm {
     }
     List<String> command = new ArrayList<>(List.of(java.toString()));
     command.addAll(FLAGS);
+    command.addAll(CheckedJvms.inheritedFlags());
     command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
     String overrides = System.getenv().getOrDefault("TRIVET_JVM_OPTIONS", "");
     // The JVM rejects two collectors.

@@ -1,0 +1,63 @@
+package dev.trivet.launch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Throwables;
+import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.internal.CheckedJvms;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Enables assertions in the processes that tests start, and fails the test during which one fails.
+ * JUnit finds this class as a service.
+ */
+public final class FailedAssertions implements AfterEachCallback, AfterAllCallback {
+  /** Those of the mounts that run in this JVM, on any thread. */
+  private static final Queue<String> LOCK_ORDER_VIOLATIONS = new ConcurrentLinkedQueue<>();
+
+  static {
+    Thread.setDefaultUncaughtExceptionHandler(FailedAssertions::report);
+    try {
+      Path all = Files.createDirectories(Path.of("target", "assertions").toAbsolutePath());
+      System.setProperty(CheckedJvms.PROPERTY, Files.createTempDirectory(all, "jvm").toString());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void report(Thread thread, Throwable failure) {
+    String trace = Throwables.getStackTraceAsString(failure);
+    System.err.print("Exception in thread \"" + thread.getName() + "\" " + trace);
+    if (failure instanceof AssertionError && trace.contains(LockOrder.class.getName())) {
+      LOCK_ORDER_VIOLATIONS.add(trace);
+    }
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) throws IOException {
+    requireNone();
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) throws IOException {
+    requireNone();
+  }
+
+  static void requireNone() throws IOException {
+    List<String> failures = new ArrayList<>(CheckedJvms.takeFailures());
+    Stream.generate(LOCK_ORDER_VIOLATIONS::poll).takeWhile(Objects::nonNull).forEach(failures::add);
+    assertThat(failures).as("failed assertions in other processes or threads").isEmpty();
+  }
+}
