@@ -175,6 +175,7 @@ final class OutputFormsIT {
           Use.of("auth status", "", "off\n"),
           Use.of(
               "cluster set", "storage-access owner", "storage-access owner\ntrash-retention 24h\n"),
+          Use.of("cluster erase-deleted", "", "[0-9]+\n"),
           Use.of("cluster finalize-upgrade", "", "[1-9][0-9]*\n"),
           Use.of("backup create", "--repo SCRATCH/repo", BACKUP_ID),
           Use.after(

@@ -79,6 +79,7 @@ final class StorageAccessIT {
             "volume update secret --quota 1g",
             "volume update secret --owner alice",
             "cluster set storage-access open",
+            "cluster erase-deleted",
             "cluster finalize-upgrade",
             "cluster add --storage n1",
             "cluster drain n1",

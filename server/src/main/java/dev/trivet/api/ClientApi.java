@@ -55,6 +55,7 @@ import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.Served;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.s3.auth.Credentials;
+import dev.trivet.api.scrub.ErasureService;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.api.volumes.FramedReads;
 import dev.trivet.api.volumes.FramedUploads;
@@ -322,6 +323,7 @@ public final class ClientApi implements AutoCloseable {
                 new PortableKeys(secretKeys)),
             new StandbyService(
                 patient, floors.store(), space, new PortableKeys(secretKeys), floors.wallClock()),
+            new ErasureService(patient, floors.store(), floors.extents()),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), authInterceptor),
             new AccessKeysService(patient, floors.store(), secretKeys, authInterceptor),

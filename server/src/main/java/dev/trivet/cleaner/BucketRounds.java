@@ -67,7 +67,7 @@ final class BucketRounds {
   }
 
   /** The packs of a restore look sparse until all their objects have arrived. */
-  private static boolean isBeingRestored(Rows rows, long id) {
+  static boolean isBeingRestored(Rows rows, long id) {
     return RestoreJobs.all(rows).stream()
         .map(RestoreJob::getPlan)
         .anyMatch(

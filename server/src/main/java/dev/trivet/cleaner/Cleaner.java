@@ -9,12 +9,14 @@ import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.volumes.internal.index.SpaceIndex;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +46,21 @@ public final class Cleaner {
   private final SliceCopier copier;
   private final Schedule schedule;
   private final AtomicLong passes = new AtomicLong();
+  private final Rescue rescue;
+  private final Eraser eraser;
   private @Nullable Running running;
+
+  /** Rounds of rewriting and passes take turns. */
+  private boolean isTurnOfRewriting;
+
+  private Instant rewritingPausedUntil = Instant.MIN;
+
+  /** What rewriting has copied since it last waited for the sweeper. */
+  private long rewrittenBytes;
+
   private Instant pausedUntil = Instant.MIN;
 
-  /** Set when the nodes had no room for a copy: the others may be fuller than this one. */
+  /** Set when the nodes had no room for a copy, although the last measurement showed some. */
   private Instant shortOfSpaceUntil = Instant.MIN;
 
   private record Running(Schedule.Job job, VolumePass pass) {}
@@ -70,6 +83,10 @@ public final class Cleaner {
     this.policy = policy;
     this.copier = new SliceCopier(store, log, extents);
     this.schedule = new Schedule(policy);
+    Function<RewriteRound.Choice, RewriteRound> rounds =
+        choice -> new RewriteRound(policy, store, copier, extents, choice);
+    this.rescue = new Rescue(store, extents, rounds);
+    this.eraser = new Eraser(store, copier, rounds, clock.instant());
   }
 
   /**
@@ -81,8 +98,60 @@ public final class Cleaner {
   public boolean step() {
     if (!log.leadership().isSelf()) {
       running = null;
+      rescue.abandon();
+      eraser.abandon();
       return false;
     }
+    isTurnOfRewriting = !isTurnOfRewriting;
+    return isTurnOfRewriting ? stepRewriting() || stepPass() : stepPass() || stepRewriting();
+  }
+
+  private boolean stepRewriting() {
+    Instant now = clock.instant();
+    int level;
+    try (ReadView view = store.view()) {
+      if (now.isBefore(rewritingPausedUntil)
+          || !SpaceIndex.isComplete(view)
+          || StandbyState.isActive(view)) {
+        return false;
+      }
+      level = FeatureLevel.in(view);
+    }
+    boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room().isNearlyFull();
+    long movedBefore = copier.movedBytes();
+    try {
+      // A rescue frees nothing while the lost data is still referenced.
+      return (!isShortOfSpace && rescue.step(now))
+          || (level >= FeatureLevel.VERSION_0_5
+              && eraser.step(now, isShortOfSpace ? Mode.SHORT_OF_SPACE : Mode.AT_REST));
+    } catch (TrivetException e) {
+      noteFailure(e);
+      rewritingPausedUntil = clock.instant().plus(policy.retryDelay());
+      throw e;
+    } finally {
+      rewrittenBytes = isShortOfSpace ? rewrittenBytes + copier.movedBytes() - movedBefore : 0;
+      if (rewrittenBytes >= MIN_BUDGET_BYTES) {
+        // The sweeper must free the emptied extents before more is copied.
+        rewrittenBytes = 0;
+        rewritingPausedUntil = clock.instant().plus(policy.retryDelay());
+      }
+    }
+  }
+
+  /** The space for copies: that of the fullest member, unless a layout spreads the extents. */
+  private Room room() {
+    Room spread = extents.spreadRoom();
+    Room room = spread == null ? extents.fullestRoom() : spread;
+    return room == null ? disk.room() : room;
+  }
+
+  private void noteFailure(TrivetException failure) {
+    if (failure.code() == ErrorCode.NO_SPACE) {
+      shortOfSpaceUntil = clock.instant().plus(SHORT_OF_SPACE_PERIOD);
+    }
+  }
+
+  private boolean stepPass() {
     Running current = running == null ? startPass() : running;
     if (current == null) {
       return false;
@@ -93,9 +162,7 @@ public final class Cleaner {
     try {
       result = current.pass().step();
     } catch (TrivetException e) {
-      if (e.code() == ErrorCode.NO_SPACE) {
-        shortOfSpaceUntil = clock.instant().plus(SHORT_OF_SPACE_PERIOD);
-      }
+      noteFailure(e);
       schedule.failed(current.job(), clock.instant());
       throw e;
     }
@@ -124,8 +191,7 @@ public final class Cleaner {
     if (now.isBefore(pausedUntil)) {
       return null;
     }
-    Room spread = extents.spreadRoom();
-    Room room = spread == null ? disk.room() : spread;
+    Room room = room();
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {

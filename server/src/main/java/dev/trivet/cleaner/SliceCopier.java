@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.proto.erasure.ErasureCommand;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.ExtentRecord;
@@ -108,6 +109,10 @@ final class SliceCopier {
             .setDeadBytes(deadBytes)
             .setSnapshotBytes(snapshotBytes);
     propose(Command.newBuilder().setRecordDeadBytes(command).build());
+  }
+
+  void recordErasure(ErasureCommand.Builder command) {
+    propose(Command.newBuilder().setErasure(command).build());
   }
 
   static ExtentId extentOf(Slice slice) {

@@ -7,6 +7,10 @@
  * copies their slices into new extents and proposes the moves. Until the index is complete, {@code
  * ScanningPass} finds them by reading all slices.
  *
+ * <p>Between those steps, a {@code RewriteRound} empties extents whatever share of them is live:
+ * for {@code Rescue} those that have no intact copy, and for {@code Eraser} those that hold deleted
+ * data.
+ *
  * <p>Nothing here is needed for safety or survives a restart. The state machine checks each move
  * ({@link dev.trivet.state.volumes.SliceMoves}), and the sweeper deletes the emptied extents.
  */

@@ -113,7 +113,7 @@ final class ExtentFormat {
     if (header.remaining() != HEADER_BYTES || header.getLong(0) != HEAD_MAGIC) {
       throw corrupt(expected, "it does not begin as an extent's file does");
     }
-    if (header.getInt(36) != crc(header, 36)) {
+    if (!hasChecksum(header)) {
       throw corrupt(expected, "its header does not have its checksum");
     }
     int version = version(header);
@@ -164,6 +164,33 @@ final class ExtentFormat {
           id, "its file has " + fileBytes + " bytes, its trailer a payload of " + payloadBytes);
     }
     return payloadBytes;
+  }
+
+  static boolean hasChecksum(ByteBuffer header) {
+    return header.getInt(36) == crc(header, 36);
+  }
+
+  /** The version of a file whose header is damaged, from its length and its tail. */
+  static int versionOf(ByteBuffer tail, long fileBytes, ExtentId id) {
+    // If two versions fit, the payload is a single block in both.
+    for (int version = VERSION; version >= OLDEST_VERSION; version--) {
+      if (impliedPayloadBytes(version, fileBytes) == tail.getLong(0)) {
+        return version;
+      }
+    }
+    throw corrupt(id, "both its header and its end are unusable");
+  }
+
+  /** The payload of a file of this length; 0 if no file has it. */
+  static long impliedPayloadBytes(int version, long fileBytes) {
+    long rest = fileBytes - payloadOffset(version) - TAIL_BYTES;
+    long payloadBytes = rest - 4 * Math.ceilDiv(rest, blockBytes(version) + 4);
+    boolean fits =
+        payloadBytes > 0
+            && payloadBytes <= MAX_PAYLOAD_BYTES
+            && payloadOffset(version) + payloadBytes + trailerBytes(version, payloadBytes)
+                == fileBytes;
+    return fits ? payloadBytes : 0;
   }
 
   /** Verifies a complete trailer of the right length. {@link #crc64} reads its CRC64. */

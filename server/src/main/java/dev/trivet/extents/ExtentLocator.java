@@ -48,6 +48,21 @@ final class ExtentLocator {
     return sizes;
   }
 
+  /** See {@link ExtentStorage#isAnyStored}. */
+  boolean isAnyStored(List<ExtentId> ids) {
+    List<Member> others = network.others();
+    List<ExtentStatResponse> responses =
+        PeerStats.callAll(network, others, PeerStats.about(ids).build());
+    if (!local.presentAmong(ids).isEmpty()
+        || responses.stream().anyMatch(response -> response.getPresentList().contains(true))) {
+      return true;
+    }
+    if (responses.size() < others.size()) {
+      throw ErrorCode.UNREACHABLE.exception("a member does not respond");
+    }
+    return false;
+  }
+
   /** Asks all at once, and does not wait for the slow ones once every extent is found. */
   private Map<ExtentId, Long> askOthers(List<ExtentId> ids) {
     ExtentStatRequest request = PeerStats.about(ids).setWithSizes(true).build();

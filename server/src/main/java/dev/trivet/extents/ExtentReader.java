@@ -30,22 +30,47 @@ final class ExtentReader implements AutoCloseable {
   private final long size;
   private final long crc64;
 
-  private ExtentReader(Disk disk, ExtentId id, FileChannel channel) throws IOException {
+  private ExtentReader(Disk disk, ExtentId id, FileChannel channel, boolean salvages)
+      throws IOException {
     this.disk = disk;
     this.id = id;
     this.channel = channel;
     long fileBytes = channel.size();
     ByteBuffer header = get(0, ExtentFormat.HEADER_BYTES);
-    beganMillis = ExtentFormat.beganMillis(header, id);
-    int version = ExtentFormat.version(header);
+    ByteBuffer tail = get(fileBytes - ExtentFormat.TAIL_BYTES, ExtentFormat.TAIL_BYTES);
+    // An intact header of another extent or version is never overruled.
+    boolean trustsHeader = !salvages || ExtentFormat.hasChecksum(header);
+    beganMillis = trustsHeader ? ExtentFormat.beganMillis(header, id) : 0;
+    int version =
+        trustsHeader ? ExtentFormat.version(header) : ExtentFormat.versionOf(tail, fileBytes, id);
     blockBytes = ExtentFormat.blockBytes(version);
     payloadOffset = ExtentFormat.payloadOffset(version);
-    ExtentFormat.checkPadding(get(header.limit(), payloadOffset - header.limit()), id);
-    ByteBuffer tail = get(fileBytes - ExtentFormat.TAIL_BYTES, ExtentFormat.TAIL_BYTES);
-    size = ExtentFormat.payloadBytes(version, tail, fileBytes, id);
+    size =
+        salvages
+            ? salvageSize(version, tail, fileBytes)
+            : ExtentFormat.payloadBytes(version, tail, fileBytes, id);
     ByteBuffer trailer = get(payloadOffset + size, ExtentFormat.trailerBytes(version, size));
-    ExtentFormat.check(trailer, id);
+    if (!salvages) {
+      ExtentFormat.checkPadding(get(header.limit(), payloadOffset - header.limit()), id);
+    }
+    if (!salvages || !trustsHeader) {
+      ExtentFormat.check(trailer, id);
+    }
     crc64 = ExtentFormat.crc64(trailer);
+  }
+
+  /** The size that the file's length implies, if the tail or the first checksum confirms it. */
+  private long salvageSize(int version, ByteBuffer tail, long fileBytes) throws IOException {
+    long implied = ExtentFormat.impliedPayloadBytes(version, fileBytes);
+    return implied > 0 && (tail.getLong(0) == implied || hasFirstChecksumAfter(implied))
+        ? implied
+        : ExtentFormat.payloadBytes(version, tail, fileBytes, id);
+  }
+
+  private boolean hasFirstChecksumAfter(long payloadBytes) throws IOException {
+    CRC32C crc = new CRC32C();
+    crc.update(get(payloadOffset, (int) Math.min(payloadBytes, blockBytes)));
+    return (int) crc.getValue() == get(payloadOffset + payloadBytes, Integer.BYTES).getInt();
   }
 
   /**
@@ -56,12 +81,25 @@ final class ExtentReader implements AutoCloseable {
    *     DATA_TOO_OLD}
    */
   static ExtentReader open(Disk disk, Path file, ExtentId id) throws IOException {
+    return open(disk, file, id, /* salvages= */ false);
+  }
+
+  /**
+   * Opens a damaged file, as long as either its header or its trailer is intact. Each block is
+   * still verified, but {@link #crc64} may be wrong.
+   */
+  static ExtentReader salvage(Disk disk, Path file, ExtentId id) throws IOException {
+    return open(disk, file, id, /* salvages= */ true);
+  }
+
+  private static ExtentReader open(Disk disk, Path file, ExtentId id, boolean salvages)
+      throws IOException {
     try {
       return disk.call(
           () -> {
             FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
             try {
-              return new ExtentReader(disk, id, channel);
+              return new ExtentReader(disk, id, channel, salvages);
             } catch (IOException | RuntimeException e) {
               channel.close();
               throw e;

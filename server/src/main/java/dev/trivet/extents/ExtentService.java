@@ -113,6 +113,11 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
           PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));
       return;
     }
+    if (request.getWithDamaged()) {
+      local.damaged().stream()
+          .limit(MAX_STAT_IDS)
+          .forEach(id -> found.addDamagedIds(id.toByteString()));
+    }
     if (request.getWithRoom()) {
       Room room = local.space().room();
       found

@@ -3,6 +3,9 @@ package dev.trivet.extents;
 import com.google.protobuf.ByteString;
 import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.extents.placement.Room;
+import dev.trivet.internal.ByteRanges;
+import dev.trivet.internal.Internal;
+import dev.trivet.internal.LostRanges;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.state.entry.ExtentId;
@@ -52,6 +55,33 @@ public interface ExtentStorage {
    */
   default @Nullable Room spreadRoom() {
     return null;
+  }
+
+  /**
+   * The space of the fullest reachable member, which limits background work that writes on all
+   * members; null if there is only this node's. Waits for the members' responses.
+   */
+  @Internal
+  default @Nullable Room fullestRoom() {
+    return null;
+  }
+
+  /**
+   * The extents of which a reachable member has set a damaged copy aside, up to a limit. Asks the
+   * members.
+   */
+  @Internal
+  default Set<ExtentId> damaged() {
+    return Set.of();
+  }
+
+  /** Reads a whole extent, and returns the bytes of which no member has an intact copy. */
+  @Internal
+  default ByteRanges lostRanges(ExtentId id, long sizeBytes) {
+    return LostRanges.find(
+        sizeBytes,
+        (offset, length, received) ->
+            read(id, offset, length, bytes -> received.accept(bytes.size())));
   }
 
   /** Starts an extent whose sender already has all bytes. It does not wait behind slow uploads. */
@@ -135,6 +165,17 @@ public interface ExtentStorage {
    *     node did not respond
    */
   Map<ExtentId, Long> sizes(Set<ExtentId> ids);
+
+  /**
+   * Whether a reachable member stores any of up to 10,000 extents.
+   *
+   * @throws dev.trivet.errors.TrivetException {@code UNREACHABLE} if none does, and another member
+   *     did not respond
+   */
+  @Internal
+  default boolean isAnyStored(List<ExtentId> ids) {
+    return !sizes(Set.copyOf(ids)).isEmpty();
+  }
 
   /** The number of copies on this node that failed a check and are not repaired yet. */
   long damagedCount();

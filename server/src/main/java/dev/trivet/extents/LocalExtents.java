@@ -307,7 +307,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
 
   private ExtentReader openSetAside(ExtentId id) throws IOException {
     try {
-      return ExtentReader.open(disk, files.damaged(id), id);
+      return ExtentReader.salvage(disk, files.damaged(id), id);
     } catch (NoSuchFileException _) {
       // An intact copy may just have replaced it.
       if (!isHere(id)) {

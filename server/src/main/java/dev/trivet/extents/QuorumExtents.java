@@ -11,6 +11,7 @@ import dev.trivet.extents.internal.quorum.FramedDestination;
 import dev.trivet.extents.internal.quorum.QuorumWrite;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.extents.placement.Room;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.peer.internal.frames.BufferQuota;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -235,7 +237,7 @@ public final class QuorumExtents implements ExtentStorage {
         if ((isWhole && readHere(id, delivery, end, failures))
             || delivery.next == end
             || readElsewhere(id, delivery, end, failures)
-            || (!isWhole && readHere(id, delivery, end, failures))) {
+            || ((!isWhole || !local.isHere(id)) && readHere(id, delivery, end, failures))) {
           return;
         }
       } while (delivery.next > before);
@@ -292,6 +294,20 @@ public final class QuorumExtents implements ExtentStorage {
     return placement.clusterRoom();
   }
 
+  @Internal
+  @Override
+  public Room fullestRoom() {
+    return placement.fullestRoom();
+  }
+
+  @Internal
+  @Override
+  public Set<ExtentId> damaged() {
+    Set<ExtentId> damaged = new HashSet<>(placement.damagedElsewhere());
+    local.damaged().stream().limit(ExtentService.MAX_STAT_IDS).forEach(damaged::add);
+    return damaged;
+  }
+
   @Override
   public Map<ExtentId, Long> sizes(Set<ExtentId> ids) {
     Map<ExtentId, Long> sizes = new ExtentLocator(local, placement).sizes(ids);
@@ -300,6 +316,12 @@ public final class QuorumExtents implements ExtentStorage {
           "no member stores an extent, and one of its holders has not rejoined the cluster");
     }
     return sizes;
+  }
+
+  @Internal
+  @Override
+  public boolean isAnyStored(List<ExtentId> ids) {
+    return new ExtentLocator(local, placement).isAnyStored(ids);
   }
 
   @Override

@@ -17,6 +17,7 @@ import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.journals.Journals;
+import dev.trivet.state.objects.Erasures;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.ObjectQueries.Garbage;
 import dev.trivet.store.ReadView;
@@ -48,9 +49,9 @@ import org.slf4j.LoggerFactory;
  * serves readers that looked up the extent before and do not hold it, such as those on a lagging
  * node that lacks its own copy. A volume's garbage gets 30 seconds, because its reads are short and
  * are retried. A blob's gets ten minutes, because a download cannot be. When the disk is low on
- * space, all garbage gets 10 seconds. The periods are counted in this node's ticks, because log
- * time does not advance in an idle cluster; after a restart, ten minutes of log time suffice as
- * well.
+ * space, and up to a requested erasure, all garbage gets 10 seconds. The periods are counted in
+ * this node's ticks, because log time does not advance in an idle cluster; after a restart, ten
+ * minutes of log time suffice as well.
  *
  * <p>Garbage from after the start of a running backup stays until that backup ends, unless the disk
  * is low on space: then the backup fails instead of the cluster's writes.
@@ -197,6 +198,11 @@ public final class Sweeper implements AutoCloseable {
       long time = logTimeTicksAgo(VOLUME_GRACE_TICKS);
       sweepGarbage(volumesSweptTo, time + 1, this::isOfVolume);
       volumesSweptTo = time;
+      long erased = Math.min(logTimeTicksAgo(LOW_SPACE_GRACE_TICKS), erasedMillis());
+      if (erased > allSweptTo) {
+        sweepGarbage(allSweptTo, erased + 1, _ -> true);
+        allSweptTo = erased;
+      }
     }
   }
 
@@ -211,6 +217,13 @@ public final class Sweeper implements AutoCloseable {
   /** Negative if this node has not run for that long. */
   private long logTimeTicksAgo(int ticks) {
     return ticks < tickTimes.size() ? tickTimes.get(ticks) : -1;
+  }
+
+  /** The garbage from up to this log time belongs to an erasure that an operator has requested. */
+  private long erasedMillis() {
+    try (ReadView view = store.view()) {
+      return Erasures.last(view).getRewrittenMillis();
+    }
   }
 
   private boolean isOfVolume(ExtentId id) {

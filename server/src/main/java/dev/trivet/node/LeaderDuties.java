@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DropGarbage;
@@ -15,6 +16,7 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.backup.content.RestoreCleanup;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.internal.standby.StandbyWork;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,13 +78,19 @@ final class LeaderDuties implements AutoCloseable {
   private final Store store;
   private final SteadyClock clock;
   private final String self;
+  private final Supplier<Room> fullestRoom;
   private final LifecycleScan lifecycle = new LifecycleScan();
   private final List<Duty> duties =
       List.of(
           Duty.named("session-expiry", Schedule.timeCritical(ROUND)).running(this::expire),
           Duty.named("object-lifecycle", Schedule.every(ROUND)).running(this::maintainObjects));
 
-  LeaderDuties(CommandLog log, Store store, SteadyClock clock, String self) {
+  /** Measured by the duty that may wait for other members, and only during a backfill. */
+  private volatile boolean hasRoomForBackfill;
+
+  LeaderDuties(
+      CommandLog log, Store store, SteadyClock clock, String self, Supplier<Room> fullestRoom) {
+    this.fullestRoom = fullestRoom;
     this.log = log;
     this.store = store;
     this.clock = clock;
@@ -128,16 +137,31 @@ final class LeaderDuties implements AutoCloseable {
     } else if (isAnyDue) {
       long began = System.nanoTime();
       do {
-        propose(
-            Command.newBuilder()
-                .setExpireDue(ExpireDue.newBuilder().setLimit(EXPIRE_LIMIT))
-                .build());
+        propose(Command.newBuilder().setExpireDue(expiry()).build());
       } while (System.nanoTime() - began < BACKLOG_WORK.toNanos() && hasBacklog());
+    }
+  }
+
+  private ExpireDue.Builder expiry() {
+    try (ReadView view = store.view()) {
+      boolean pausesBackfill =
+          !hasRoomForBackfill
+              && IndexBackfill.hasBacklog(view)
+              && FeatureLevel.in(view) >= FeatureLevel.VERSION_0_5;
+      return ExpireDue.newBuilder().setLimit(EXPIRE_LIMIT).setPausesBackfill(pausesBackfill);
+    }
+  }
+
+  private boolean isBackfilling() {
+    try (ReadView view = store.view()) {
+      return IndexBackfill.hasBacklog(view);
     }
   }
 
   private void maintainObjects() throws InterruptedException, ExecutionException, TimeoutException {
     Leadership leadership = log.leadership();
+    hasRoomForBackfill =
+        leadership.isSelf() && isBackfilling() && !fullestRoom.get().isNearlyFull();
     if (!leadership.isSelf()) {
       return;
     }
@@ -172,12 +196,12 @@ final class LeaderDuties implements AutoCloseable {
     }
   }
 
-  private static boolean hasBacklog(ReadView view) {
+  private boolean hasBacklog(ReadView view) {
     boolean hasDeletions =
         KeyQueries.hasCompactionBacklog(view) || VolumeQueries.hasSweepBacklog(view);
     return (hasDeletions && !StandbyState.isActive(view))
         || StandbyWork.hasBacklog(view)
-        || IndexBackfill.hasBacklog(view);
+        || (hasRoomForBackfill && IndexBackfill.hasBacklog(view));
   }
 
   private void propose(Command command)

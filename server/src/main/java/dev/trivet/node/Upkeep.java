@@ -44,7 +44,14 @@ final class Upkeep {
   }
 
   private void startForState() {
-    node.own(new LeaderDuties(replica, store, replica.clock(), node.self().name())).start(runner);
+    node.own(
+            new LeaderDuties(
+                replica,
+                store,
+                replica.clock(),
+                node.self().name(),
+                storage.placement()::fullestRoom))
+        .start(runner);
     runner.start(node.own(RootPasswordReset.duty(node.folder(), replica, store)));
     node.own(
             new DiskSpaceMonitor(

@@ -44,7 +44,9 @@ final class ExpiryCommands {
               + " has not taken leadership: the last that did is "
               + context.get(Counter.LEADERSHIP_TERM));
     }
-    IndexBackfill.step(context.rows(), command.getLimit());
+    if (!command.getPausesBackfill()) {
+      IndexBackfill.step(context.rows(), command.getLimit());
+    }
     for (DueTable.Due due :
         DueTable.dueBy(context.rows(), context.timeMillis(), command.getLimit())) {
       switch (due.kind()) {

@@ -23,6 +23,7 @@ import dev.trivet.state.keys.KeyCommands;
 import dev.trivet.state.layout.LayoutCommands;
 import dev.trivet.state.leases.LeaseCommands;
 import dev.trivet.state.members.MemberReservations;
+import dev.trivet.state.objects.Erasures;
 import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.requests.DeduplicationTable;
@@ -268,6 +269,7 @@ public final class StateMachine {
       case JOURNAL -> JournalCommands.apply(context, command.getJournal());
       case MOVE_SLICES -> SliceMoves.move(context, command.getMoveSlices());
       case RECORD_DEAD_BYTES -> SliceMoves.recordDeadBytes(context, command.getRecordDeadBytes());
+      case ERASURE -> Erasures.apply(context, command.getErasure());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());
       case OBJECT -> ObjectDispatch.apply(context, access, command);
       case WEBHOOK -> WebhookCommands.apply(context, command.getWebhook());

@@ -1,9 +1,12 @@
 package dev.trivet.cleaner;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.Extent;
+import dev.trivet.proto.blobs.Upload;
 import dev.trivet.state.entry.ExtentId;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -12,13 +15,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Extents in memory. */
 final class MemoryExtents implements ExtentStorage {
   final Map<ExtentId, ByteString> files = new HashMap<>();
   final Set<ExtentId> unreadable = new HashSet<>();
+
+  /** The offset of each damaged extent's bad block of 4 KiB. */
+  final Map<ExtentId, Long> badBlocks = new HashMap<>();
+
+  /** That of the other members; null if there are none. */
+  @Nullable Room fullestRoom;
+
   long uploadedBytes;
   long reserveBytes;
+  long nowMillis = TestVolume.LOG_TIME;
 
   /** Whether only uploads into the reserve succeed. */
   boolean isFull;
@@ -59,6 +72,10 @@ final class MemoryExtents implements ExtentStorage {
     if (bytes == null || unreadable.contains(id)) {
       throw ErrorCode.EXTENT_UNAVAILABLE.exception();
     }
+    Long bad = badBlocks.get(id);
+    if (bad != null && offset < bad + 4096 && offset + length > bad) {
+      throw ErrorCode.DATA_LOST.exception();
+    }
     sink.accept(bytes.substring((int) offset, (int) (offset + length)));
   }
 
@@ -80,7 +97,25 @@ final class MemoryExtents implements ExtentStorage {
 
   @Override
   public Map<ExtentId, Long> sizes(Set<ExtentId> wanted) {
-    throw new UnsupportedOperationException();
+    return wanted.stream()
+        .filter(id -> files.containsKey(id) && !badBlocks.containsKey(id))
+        .collect(Collectors.toMap(id -> id, _ -> 0L));
+  }
+
+  @Override
+  public Set<ExtentId> damaged() {
+    return Set.copyOf(badBlocks.keySet());
+  }
+
+  @Override
+  public @Nullable Room fullestRoom() {
+    return fullestRoom;
+  }
+
+  /** Whether any extent has these bytes. */
+  boolean holds(ByteString bytes) {
+    return files.values().stream()
+        .anyMatch(file -> Bytes.indexOf(file.toByteArray(), bytes.toByteArray()) >= 0);
   }
 
   @Override
@@ -123,7 +158,7 @@ final class MemoryExtents implements ExtentStorage {
 
     @Override
     public long beganMillis() {
-      return TestVolume.LOG_TIME;
+      return nowMillis;
     }
 
     @Override

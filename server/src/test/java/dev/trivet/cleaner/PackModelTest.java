@@ -1,6 +1,5 @@
 package dev.trivet.cleaner;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -20,6 +19,7 @@ import dev.trivet.store.Table;
 import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -126,7 +126,7 @@ final class PackModelTest {
     }
 
     private void restore(TestBucket source) {
-      MemoryBackup backup = node.read(MemoryBackup::new);
+      MemoryBackup backup = node.read(rows -> new MemoryBackup(rows, Map.of()));
       List<TestBucket.Stored> saved = List.copyOf(source.versions);
       boolean hasPack = saved.stream().map(source::location).anyMatch(Slice::hasExtent);
       String name = "copy" + node.logLength();
@@ -136,7 +136,7 @@ final class PackModelTest {
           backup.steps(
               job,
               TestVolume.LOG_TIME,
-              id -> node.extents.store(requireNonNull(node.extents.files.get(id))));
+              id -> node.extents.store(backup.content(id, node.extents.files)));
       // The last two steps publish the bucket and end the job.
       boolean isCancelled = random.nextInt(3) == 0;
       for (Command step : steps.subList(0, steps.size() - (isCancelled ? 2 : 0))) {

@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.scrub.StoredData;
+import dev.trivet.extents.placement.Room;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.blobs.ObjectCommand;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
+import dev.trivet.state.volumes.internal.index.SpaceIndex;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -103,6 +106,39 @@ final class PackingTest {
     node.clean(node.cleaner(CleanerPolicy.DEFAULT));
 
     assertThat(node.extents.totalBytes()).isEqualTo(bucket.sizeBytes());
+  }
+
+  @Test
+  void packingWaitsWhileAnotherMemberIsNearlyFullAndThenKeepsToItsRoom() {
+    node.upgrade();
+    IntStream.range(0, 400).forEach(i -> bucket.put("k" + i, OBJECT));
+    Cleaner cleaner = node.cleaner(CleanerPolicy.DEFAULT);
+    node.extents.fullestRoom = new Room(1L << 40, 60 << 20, 188 << 20);
+
+    node.clean(cleaner);
+    assertThat(node.extents.files).isEmpty();
+
+    node.extents.fullestRoom = new Room(1L << 40, 68 << 20, 196 << 20);
+    node.proposals =
+        command -> {
+          node.extents.fullestRoom = new Room(1L << 40, 60 << 20, 188 << 20);
+          return node.apply(command);
+        };
+    node.clean(cleaner);
+    assertThat(node.extents.totalBytes()).isBetween(1L, 17L << 20);
+  }
+
+  @Test
+  void aPausedBackfillWritesNothing() {
+    bucket.put("a", OBJECT);
+    node.upgrade();
+
+    node.accept(
+        Command.newBuilder()
+            .setExpireDue(ExpireDue.newBuilder().setLimit(1000).setPausesBackfill(true)));
+    boolean isComplete = node.read(SpaceIndex::isComplete);
+
+    assertThat(isComplete).isFalse();
   }
 
   @Test

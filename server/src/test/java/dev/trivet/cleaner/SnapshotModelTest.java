@@ -225,7 +225,7 @@ final class SnapshotModelTest {
     private void replaceWithRestoredCopy(Volume volume) {
       note("backup of an unfinished clone", isUnfinishedClone(volume));
       note("backup during a rollback", isRollingBack(volume));
-      MemoryBackup backup = node.read(MemoryBackup::new);
+      MemoryBackup backup = node.read(rows -> new MemoryBackup(rows, Map.of()));
       Volume copy = new Volume("v" + ++lastNumber, volume.tree.copy());
       copy.snapshots.putAll(volume.snapshots);
       Command begin = backup.begin(Section.Kind.VOLUME, volume.name, copy.name);
@@ -234,7 +234,7 @@ final class SnapshotModelTest {
           .steps(
               job,
               TestVolume.LOG_TIME,
-              id -> node.extents.store(requireNonNull(node.extents.files.get(id))))
+              id -> node.extents.store(backup.content(id, node.extents.files)))
           .forEach(step -> accept(step.toBuilder()));
       accept(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(1)));
       delete(volume, true);

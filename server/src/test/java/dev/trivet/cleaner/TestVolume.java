@@ -39,10 +39,14 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -63,6 +67,10 @@ final class TestVolume {
   private final List<Command> log = new ArrayList<>();
   private String name = "";
   private long session = 6;
+
+  /** By the index of the first entry to which it applies: how far the log's time has jumped. */
+  private final NavigableMap<Integer, Long> skippedMillis = new TreeMap<>(Map.of(0, 0L));
+
   private Store store = disk.open();
   private StateMachine machine = new StateMachine(store, extents::isHere);
 
@@ -96,6 +104,17 @@ final class TestVolume {
   Outcome apply(Command command) {
     log.add(command);
     return applyEntry(log.size());
+  }
+
+  /** Lets time pass, for the cleaner and for the entries that follow. */
+  void pass(Duration time) {
+    now = now.plus(time);
+    extents.nowMillis += time.toMillis();
+    skippedMillis.put(log.size() + 1, extents.nowMillis - LOG_TIME);
+  }
+
+  private long skippedAt(int index) {
+    return requireNonNull(skippedMillis.floorEntry(index)).getValue();
   }
 
   int logLength() {
@@ -256,7 +275,7 @@ final class TestVolume {
     MutateVolume.Builder mutation =
         MutateVolume.newBuilder()
             .setSessionId(session)
-            .setUploadBeganMillis(LOG_TIME)
+            .setUploadBeganMillis(extents.nowMillis)
             .addOperations(operation);
     Outcome outcome = apply(Command.newBuilder().setMutateVolume(mutation).build());
     assertThat(outcome.getRefusal().getMessage()).isEmpty();
@@ -270,6 +289,9 @@ final class TestVolume {
   /** Time advances with each entry, so that a changed timestamp would show. */
   private Outcome applyEntry(int index) {
     List<Command> entry = List.of(log.get(index - 1));
-    return machine.apply(new LogPosition(1, index), LOG_TIME + index, entry).outcomes().getFirst();
+    return machine
+        .apply(new LogPosition(1, index), LOG_TIME + index + skippedAt(index), entry)
+        .outcomes()
+        .getFirst();
   }
 }

@@ -157,6 +157,22 @@ final class LocalExtentsTest {
     assertThat(readAll(file())).isEqualTo(payload);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 9, 30, -36, -28, -18, -6})
+  void damageOutsideThePayloadCostsNoOtherBlock(int position) throws IOException {
+    byte[] payload = Bytes.random(new Random(1), 300_000);
+    LocalExtents local = open();
+    Bytes.store(local, ID, payload);
+    for (int i = 0; i < 6; i++) {
+      Bytes.flip(file(), Math.floorMod(position + i, (int) Files.size(file())));
+    }
+
+    assertFails(ErrorCode.DATA_CORRUPT, () -> Bytes.read(local, ID, 0, payload.length));
+
+    assertThat(local.isHere(ID)).isFalse();
+    assertThat(Bytes.read(local, ID, 0, 150_000)).isEqualTo(Arrays.copyOf(payload, 150_000));
+  }
+
   @Test
   void aTruncatedFileIsRejected() throws IOException {
     byte[] payload = Bytes.random(new Random(1), 100_000);

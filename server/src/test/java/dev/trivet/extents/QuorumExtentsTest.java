@@ -279,6 +279,34 @@ final class QuorumExtentsTest {
     assertThat(nodes.copies(id)).isZero();
   }
 
+  @Test
+  void aNodeLearnsOfAnotherOnesDamagedCopy() throws IOException {
+    byte[] payload = Bytes.random(new Random(9), 100_000);
+    ExtentId id = upload(nodes.node(0), payload);
+    await().atMost(PATIENCE).until(() -> nodes.copies(id) == 3);
+    // In the header, which costs no byte of the payload.
+    Bytes.flip(nodes.node(0).file(id), 3);
+    nodes.node(1).local.delete(id);
+    nodes.node(2).local.delete(id);
+
+    assertThat(read(nodes.node(0), id, 0, payload.length)).isEqualTo(payload);
+
+    await().until(() -> nodes.node(1).extents.damaged().contains(id));
+  }
+
+  @Test
+  void theFullestRoomIsThatOfTheFullestMemberThatResponds() {
+    ExtentNode asking = nodes.node(0);
+    nodes.node(2).freeBytes.set(200 * MIB);
+    try {
+      await().until(() -> asking.extents.fullestRoom().aboveSoftLimit() == 8 * MIB);
+    } finally {
+      nodes.stop(2);
+    }
+
+    await().until(() -> !asking.extents.fullestRoom().isNearlyFull());
+  }
+
   /** The last bytes are there, and then the connection breaks instead of ending well. */
   @Test
   void aRangeEndsAsRequestedEvenIfTheNodeFailsRightAfterIt() throws IOException {

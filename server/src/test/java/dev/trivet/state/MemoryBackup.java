@@ -1,9 +1,14 @@
 package dev.trivet.state;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.proto.backup.AddExtent;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.CancelRestore;
 import dev.trivet.proto.backup.ExportedChunk;
+import dev.trivet.proto.backup.ExtentRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.RestoreChunk;
 import dev.trivet.proto.backup.RestoreJob;
@@ -20,6 +25,7 @@ import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
@@ -29,6 +35,27 @@ public final class MemoryBackup {
 
   public MemoryBackup(Rows rows) {
     BackupExport.read(rows, SnapshotHead.newBuilder().setId(1).build(), parts::add);
+  }
+
+  /** A backup that leaves out deleted bytes, and the given lost ones. */
+  public MemoryBackup(Rows rows, Map<ExtentId, ByteRanges> lost) {
+    BackupExport.readWithExcerpts(
+        rows, SnapshotHead.newBuilder().setId(1).build(), lost, parts::add);
+  }
+
+  /** The bytes of an extent or excerpt that this backup lists, given the cluster's extents. */
+  public ByteString content(ExtentId id, Map<ExtentId, ByteString> extents) {
+    for (BackupPart part : parts) {
+      if (part.getExcerpt().getId().equals(id.toByteString())) {
+        ExtentRanges source = part.getExcerpt().getSource();
+        ByteString whole = requireNonNull(extents.get(ExtentId.of(source.getExtent().getId())));
+        return ByteString.copyFrom(
+            ByteRanges.ofBounds(source.getBoundsList()).ranges().stream()
+                .map(range -> whole.substring((int) range.offset(), (int) range.end()))
+                .toList());
+      }
+    }
+    return requireNonNull(extents.get(id));
   }
 
   List<BackupPart> parts() {

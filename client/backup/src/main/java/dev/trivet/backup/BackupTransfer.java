@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes one backup. It sends only the files that the repository lacks, so it is incremental, and it
- * continues where a killed backup stopped. Extents that the cluster has lost are left out, and the
- * backup is then marked as incomplete.
+ * continues where a killed backup stopped. Files and blobs that the cluster has lost are left out,
+ * and the backup is then marked as incomplete.
  */
 public final class BackupTransfer {
   /**
@@ -49,15 +49,18 @@ public final class BackupTransfer {
   /** This many chunks or parts of the index wait in memory to be sent together. */
   private static final int BATCH_FILES = 12;
 
-  // A node's limits for the pieces of one request.
-  private static final int GROUP_PIECES = 256;
-  private static final int GROUP_BYTES = 256 << 10;
+  /** Each attempt leaves out the damage that the earlier ones have found. */
+  private static final int MAX_ATTEMPTS = 3;
 
   private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {
+    long offset() {
+      return (long) number * StoredFile.PIECE_BYTES;
+    }
+
     ReadExtentRequest range() {
       return ReadExtentRequest.newBuilder()
           .setId(of.extent().getId())
-          .setOffset((long) number * StoredFile.PIECE_BYTES)
+          .setOffset(offset())
           .setLength(sizeBytes)
           .build();
     }
@@ -66,6 +69,8 @@ public final class BackupTransfer {
   private final BackupCalls calls;
   private final Repository repository;
   private final ContentWriter writer;
+  private final ExtentSources sources;
+  private final ClusterDamage damage;
   private final BackupIndex.Builder root = BackupIndex.newBuilder();
   private final IndexDraft draft = new IndexDraft();
   private final Spool spool = new Spool();
@@ -74,8 +79,11 @@ public final class BackupTransfer {
   /** Of the spooled chunks and the pieces that the repository lacks. */
   private long unsentBytes;
 
-  private BackupTransfer(BackupCalls calls, Repository repository, ContentWriter writer) {
+  private BackupTransfer(
+      BackupCalls calls, Repository repository, ContentWriter writer, ClusterDamage damage) {
     this.calls = calls;
+    this.sources = new ExtentSources(calls);
+    this.damage = damage;
     this.repository = repository;
     this.writer = writer;
   }
@@ -105,14 +113,22 @@ public final class BackupTransfer {
       if (featureLevel >= FORMAT_2_LEVEL) {
         repository.upgrade();
       }
-      try (ContentWriter writer = repository.writer(lock)) {
-        BackupTransfer transfer =
-            BackupCalls.retrying(() -> new BackupTransfer(calls, repository, writer).readRows());
-        try {
-          transfer.sendContent();
-          return transfer.commit(lock);
-        } finally {
-          transfer.release();
+      ClusterDamage damage = new ClusterDamage(calls);
+      long sentBytes = 0;
+      for (int attempt = 1; ; attempt++) {
+        try (ContentWriter writer = repository.writer(lock)) {
+          BackupTransfer transfer =
+              BackupCalls.retrying(
+                  () -> new BackupTransfer(calls, repository, writer, damage).readRows());
+          try {
+            transfer.sendContent();
+            if (attempt == MAX_ATTEMPTS || !damage.locate()) {
+              return transfer.commit(lock, sentBytes);
+            }
+            sentBytes += writer.finish();
+          } finally {
+            transfer.release();
+          }
         }
       }
     }
@@ -121,12 +137,13 @@ public final class BackupTransfer {
   private void release() {
     draft.close();
     spool.close();
+    sources.close();
   }
 
   /** After a failure this object is released, because another attempt reads another instant. */
   private BackupTransfer readRows() {
     try {
-      calls.readRows(repository.isEncrypted(), this::accept);
+      calls.readRows(repository.isEncrypted(), damage.ranges(), this::accept);
       if (!root.hasEnd()) {
         throw ErrorCode.INTERNAL.exception("a node's stream of rows ended early");
       }
@@ -143,6 +160,7 @@ public final class BackupTransfer {
       case HEAD -> root.setHead(part.getHead());
       case SECTION -> draft.begin(part.getSection());
       case CHUNK -> addChunk(part.getChunk());
+      case EXCERPT -> sources.add(part.getExcerpt());
       case END -> root.setEnd(part.getEnd());
       case KIND_NOT_SET ->
           throw ErrorCode.UNIMPLEMENTED.exception(
@@ -164,7 +182,10 @@ public final class BackupTransfer {
       if (draft.add(extent)) {
         List<Piece> missing =
             missingPieces(new IndexDraft.UsedExtent(extent, draft.sections().getLast()));
-        if (!missing.isEmpty()) {
+        if (missing.stream()
+            .anyMatch(piece -> damage.isLost(extent, piece.offset(), piece.sizeBytes()))) {
+          draft.markLost(extent);
+        } else if (!missing.isEmpty()) {
           draft.markUnsent(extent);
           unsentBytes += missing.stream().mapToLong(Piece::sizeBytes).sum();
         }
@@ -223,7 +244,7 @@ public final class BackupTransfer {
   }
 
   /** Small pieces are read together, because a request costs more than their bytes do. */
-  private static Iterator<List<Piece>> groups(PeekingIterator<Piece> pieces) {
+  private Iterator<List<Piece>> groups(PeekingIterator<Piece> pieces) {
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
@@ -238,8 +259,10 @@ public final class BackupTransfer {
           group.add(pieces.next());
           bytes += group.getLast().sizeBytes();
         } while (pieces.hasNext()
-            && group.size() < GROUP_PIECES
-            && bytes + pieces.peek().sizeBytes() <= GROUP_BYTES);
+            && !sources.isExcerpt(group.getLast().of().extent())
+            && !sources.isExcerpt(pieces.peek().of().extent())
+            && group.size() < ExtentSources.GROUP_RANGES
+            && bytes + pieces.peek().sizeBytes() <= ExtentSources.GROUP_BYTES);
         return group;
       }
     };
@@ -265,11 +288,11 @@ public final class BackupTransfer {
   private byte @Nullable [] read(Piece piece) {
     ExtentSize extent = piece.of().extent();
     try {
-      return calls.readExtent(
-          extent.getId(), (long) piece.number() * StoredFile.PIECE_BYTES, piece.sizeBytes());
+      return sources.read(extent, piece.offset(), piece.sizeBytes());
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.DATA_LOST) {
         draft.markLost(extent);
+        damage.noteFailed(sources.sourceOf(extent).getExtent(), sources.isExcerpt(extent));
         return null;
       }
       throw e.code()
@@ -278,7 +301,7 @@ public final class BackupTransfer {
     }
   }
 
-  private BackupSummary commit(RepositoryLock lock) {
+  private BackupSummary commit(RepositoryLock lock, long earlierSentBytes) {
     draft.sections().forEach(section -> root.addSectionsBuilder().setSection(section));
     if (draft.lostExtents() > 0) {
       try (ChunkReader chunks = new ChunkReader(writer::read)) {
@@ -291,7 +314,8 @@ public final class BackupTransfer {
     BackupIndex index = root.build();
     byte[] indexBytes = writer.splitsIndex() ? index.toByteArray() : draft.inlineInto(index);
     MetadataFile indexFile = repository.describe(indexBytes);
-    long sentBytes = writer.finish() + repository.write(StoredFile.of(indexFile), indexBytes);
+    long sentBytes =
+        earlierSentBytes + writer.finish() + repository.write(StoredFile.of(indexFile), indexBytes);
     BackupSummary backup = summaryOf(index).setIndex(indexFile).setSentBytes(sentBytes).build();
     repository.commit(backup, lock);
     LostData.lines(index.getSectionsList()).forEach(repository.progress()::note);

@@ -110,6 +110,8 @@ final class AuditedCalls {
     add(NEVER, "trivet.standby.v1.Standby", "GetStatus");
     add(BY_REQUEST, "trivet.standby.v1.Standby", "Update");
     add(ALWAYS, "trivet.standby.v1.Standby", "Promote");
+    add(NEVER, "trivet.erasure.v1.Erasure", "GetErasure");
+    add(ALWAYS, "trivet.erasure.v1.Erasure", "StartErasure");
     add(NEVER, "trivet.scrub.v1.Scrub", "GetScrub");
     add(ALWAYS, "trivet.scrub.v1.Scrub", "StartScrub");
     add(NEVER, "trivet.sharing.v1.SharedMounts", "ReadShared UpdateMount FollowChanges");

@@ -10,6 +10,7 @@ import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.proto.backup.AddExtent;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupsGrpc;
@@ -42,6 +43,8 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** Trivet's service Backups. Methods block. */
@@ -131,8 +134,31 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
                   .build();
           Consumer<BackupPart> target =
               request.getWithPortableKeys() ? accessKeys.exportingTo(replies::send) : replies::send;
-          new JournalBarrier(log, store).readClosed(view -> BackupExport.read(view, head, target));
+          Map<ExtentId, ByteRanges> lost = lostRanges(request);
+          new JournalBarrier(log, store)
+              .readClosed(
+                  view -> {
+                    if (request.getWithExcerpts()) {
+                      BackupExport.readWithExcerpts(view, head, lost, target);
+                    } else {
+                      BackupExport.read(view, head, target);
+                    }
+                  });
         });
+  }
+
+  private static Map<ExtentId, ByteRanges> lostRanges(ReadRowsRequest request) {
+    if (request.getLostCount() > MAX_IDS) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("name at most 4,096 damaged extents");
+    }
+    Map<ExtentId, ByteRanges> lost = new HashMap<>();
+    request
+        .getLostList()
+        .forEach(
+            each ->
+                lost.put(
+                    extentId(each.getExtent().getId()), ByteRanges.ofBounds(each.getBoundsList())));
+    return lost;
   }
 
   @Override

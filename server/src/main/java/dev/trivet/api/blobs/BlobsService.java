@@ -34,6 +34,8 @@ import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.SmallObjects;
+import dev.trivet.state.volumes.internal.index.SpaceTotals;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import io.grpc.stub.StreamObserver;
@@ -106,7 +108,11 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
                     .reader(view, authInterceptor.caller())
                     .buckets(request.getStartAfter(), MAX_BUCKETS + 1);
             return ListBucketsResponse.newBuilder()
-                .addAllBuckets(found.subList(0, Math.min(found.size(), MAX_BUCKETS)))
+                .addAllBuckets(
+                    found.stream()
+                        .limit(MAX_BUCKETS)
+                        .map(bucket -> withDeadBytes(view, bucket))
+                        .toList())
                 .setMore(found.size() > MAX_BUCKETS)
                 .build();
           }
@@ -214,5 +220,10 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       hasMore = next.more();
     }
     return page.setMore(hasMore).build();
+  }
+
+  private static BucketRecord withDeadBytes(Rows rows, BucketRecord bucket) {
+    SpaceTotals totals = SpaceTotals.of(rows, SmallObjects.of(bucket.getName()).volume());
+    return bucket.toBuilder().setDeadBytes(totals.deadBytes()).build();
   }
 }

@@ -4,18 +4,22 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.Scrubber;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.RangeFilter;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -39,6 +43,7 @@ final class ScrubPass {
   private static final int MAX_BAD_EXTENTS = 100_000;
 
   private static final int PAGE = 500;
+  private static final ByteRanges EVERYTHING = ByteRanges.upTo(Long.MAX_VALUE);
 
   /** The wait for repairs ends when none has succeeded for so many polls. */
   private static final int IDLE_POLLS = 40;
@@ -79,7 +84,7 @@ final class ScrubPass {
     checkExtents();
     awaitRepairs();
     if (!bad.isEmpty()) {
-      Set<ExtentId> lost = lost();
+      Map<ExtentId, ByteRanges> lost = lost();
       report.setMissingExtents(report.getMissingExtents() + bad.size()).setLostExtents(lost.size());
       scan(rows -> nameAffected(rows, lost));
     }
@@ -180,28 +185,59 @@ final class ScrubPass {
     }
   }
 
-  /** Nothing counts as lost while a member that may hold it does not respond. */
-  private Set<ExtentId> lost() {
-    Set<ExtentId> lost = new HashSet<>(bad);
+  /**
+   * The lost bytes of each extent that has any. Nothing counts as lost while a member that may hold
+   * it does not respond.
+   */
+  private Map<ExtentId, ByteRanges> lost() {
+    Map<ExtentId, ByteRanges> lost = new HashMap<>();
+    Set<ExtentId> withoutIntactCopy = new HashSet<>(bad);
     try {
-      lost.removeAll(extents.sizes(bad).keySet());
+      withoutIntactCopy.removeAll(extents.sizes(bad).keySet());
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.UNREACHABLE) {
         throw e;
       }
-      lost.clear();
+      return lost;
+    }
+    Set<ExtentId> damaged = extents.damaged();
+    for (ExtentId id : withoutIntactCopy) {
+      ByteRanges ranges = damaged.contains(id) ? search(id) : EVERYTHING;
+      if (ranges.count() > 0) {
+        lost.put(id, ranges);
+      }
     }
     return lost;
   }
 
-  private void nameAffected(Rows rows, Set<ExtentId> lost) {
+  private ByteRanges search(ExtentId id) {
+    ExtentRecord record;
+    try (ReadView view = store.view()) {
+      record = ObjectQueries.extent(view, id);
+    }
+    try {
+      return record == null ? ByteRanges.NONE : extents.lostRanges(id, record.getSizeBytes());
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.EXTENT_UNAVAILABLE && e.code() != ErrorCode.INVALID_RANGE) {
+        throw e;
+      }
+      // The cleaner has emptied it meanwhile, or a member has stopped responding.
+      return isReferenced(id) ? EVERYTHING : ByteRanges.NONE;
+    }
+  }
+
+  /** In an extent with lost bytes, only the users of those are affected. */
+  private void nameAffected(Rows rows, Map<ExtentId, ByteRanges> lost) {
+    RangeFilter isLost =
+        (id, offset, length) -> lost.getOrDefault(id, ByteRanges.NONE).overlaps(offset, length);
     Set<AffectedData> listed = new HashSet<>();
     if (!lost.isEmpty()) {
-      StoredData.forEachUser(rows, lost::contains, user -> list(user, true, listed));
+      StoredData.forEachUserOfRanges(rows, isLost, user -> list(user, true, listed));
     }
-    StoredData.forEachUser(
+    StoredData.forEachUserOfRanges(
         rows,
-        bad::contains,
+        (id, offset, length) ->
+            lost.containsKey(id) ? isLost.test(id, offset, length) : bad.contains(id),
         user -> {
           report.setAffectedTotal(report.getAffectedTotal() + 1);
           list(user, false, listed);

@@ -7,6 +7,7 @@ import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.objects.ObjectAudit;
+import dev.trivet.state.objects.RangeFilter;
 import dev.trivet.state.volumes.SnapshotAudit;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -53,11 +54,17 @@ public final class StoredData {
   /** Reports the files and blobs that use a selected extent. */
   public static void forEachUser(
       Rows rows, Predicate<ExtentId> isSelected, Consumer<AffectedData.Builder> sink) {
+    forEachUserOfRanges(rows, RangeFilter.of(isSelected), sink);
+  }
+
+  /** Reports the files and blobs that use a selected range. */
+  static void forEachUserOfRanges(
+      Rows rows, RangeFilter isSelected, Consumer<AffectedData.Builder> sink) {
     forEachTree(
         rows,
         tree ->
             tree.forEachUser(isSelected, name -> sink.accept(user(AffectedData.Kind.FILE, name))));
-    ObjectAudit.forEachUser(
+    ObjectAudit.forEachUserOfRanges(
         rows, isSelected, name -> sink.accept(user(AffectedData.Kind.BLOB, name)));
   }
 

@@ -8,7 +8,7 @@ import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.Slice;
-import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.objects.RangeFilter;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.ArrayDeque;
@@ -16,7 +16,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,18 +60,13 @@ record VolumeTree(Rows rows, long volume, String name, String remark) {
         });
   }
 
-  /** Names the files that use a selected extent, once for each hard link. */
-  void forEachUser(Predicate<ExtentId> isSelected, Consumer<String> sink) {
+  /** Names the files that use a selected range, once for each hard link. */
+  void forEachUser(RangeFilter isSelected, Consumer<String> sink) {
     walk(
         _ -> {},
         (path, file) -> {
           boolean[] isFound = {false};
-          forEachSlice(
-              file,
-              slice ->
-                  isFound[0] |=
-                      slice.hasExtent()
-                          && isSelected.test(ExtentId.of(slice.getExtent().getExtentId())));
+          forEachSlice(file, slice -> isFound[0] |= isSelected.test(slice));
           if (isFound[0]) {
             sink.accept(describe(path));
           }

@@ -4,11 +4,12 @@ import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The free space of the reachable members. Each is polled on demand and on its own, so one that
- * hangs delays no other. Thread-safe; nothing blocks.
+ * hangs delays no other. Thread-safe; only {@link #measure} blocks.
  */
 final class MemberRooms {
   private static final long MIN_PERIOD_MILLIS = 100;
@@ -32,7 +33,7 @@ final class MemberRooms {
   private final PeerNetwork network;
   private final Supplier<Room> own;
   private final Map<String, Long> dueNanos = new HashMap<>();
-  private final Set<String> inFlight = new HashSet<>();
+  private final Map<String, CompletableFuture<Void>> inFlight = new HashMap<>();
   private volatile Map<String, Room> rooms = Map.of();
   private final Set<String> down = ConcurrentHashMap.newKeySet();
 
@@ -51,15 +52,34 @@ final class MemberRooms {
       down.retainAll(names);
       record(self, own.get());
     }
+    inFlight.values().removeIf(CompletableFuture::isDone);
     for (Member other : others) {
-      if (isDue(other.name()) && inFlight.add(other.name())) {
-        var _ =
+      if (isDue(other.name()) && !inFlight.containsKey(other.name())) {
+        CompletableFuture<Void> call =
             PeerStats.call(network, other, REQUEST)
                 .thenAccept(
                     response ->
                         record(other.name(), response.map(MemberRooms::roomOf).orElse(null)));
+        inFlight.put(other.name(), call);
       }
     }
+    return rooms;
+  }
+
+  /** Like {@link #poll}, but waits for the members that are not known to be down. */
+  Map<String, Room> measure() {
+    List<CompletableFuture<Void>> awaited = new ArrayList<>();
+    synchronized (this) {
+      var _ = poll();
+      inFlight.forEach(
+          (name, call) -> {
+            if (!isDown(name)) {
+              awaited.add(call);
+            }
+          });
+    }
+    // Every call has a deadline.
+    awaited.forEach(CompletableFuture::join);
     return rooms;
   }
 
@@ -80,7 +100,6 @@ final class MemberRooms {
             : Math.clamp(
                 room.aboveSoftLimit() / FILL_BYTES_PER_MILLI, MIN_PERIOD_MILLIS, MAX_PERIOD_MILLIS);
     dueNanos.put(name, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(periodMillis));
-    inFlight.remove(name);
     Map<String, Room> next = new HashMap<>(rooms);
     next.keySet().retainAll(dueNanos.keySet());
     if (room == null) {

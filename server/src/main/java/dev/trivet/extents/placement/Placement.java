@@ -1,9 +1,11 @@
 package dev.trivet.extents.placement;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.layout.HolderMap;
+import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
@@ -24,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's view of which members store which extents. Without a layout, all store everything and
- * nothing is polled. Thread-safe.
+ * This node's view of which members store which extents. Without a layout, all store everything.
+ * Thread-safe.
  */
 public final class Placement {
   private final Store store;
@@ -133,6 +135,28 @@ public final class Placement {
   public @Nullable Room clusterRoom() {
     Layout layout = latest;
     return layout == null ? null : roomIn(layout).sum();
+  }
+
+  /** The space of the fullest reachable member. Waits for the polls that are due. */
+  @Internal
+  public Room fullestRoom() {
+    // A disk that cannot be measured has no size, and a node before 0.3 reports none.
+    return rooms.measure().values().stream()
+        .filter(room -> room.totalBytes() != 0)
+        .min(Comparator.comparingLong(Room::aboveSoftLimit))
+        .orElse(new Room(0, Long.MAX_VALUE, Long.MAX_VALUE));
+  }
+
+  /** The extents of which another reachable member has set its copy aside. Blocks. */
+  @Internal
+  public List<ExtentId> damagedElsewhere() {
+    // Without a layout, nothing else may have noticed that a member is back.
+    var _ = rooms.measure();
+    ExtentStatRequest request = ExtentStatRequest.newBuilder().setWithDamaged(true).build();
+    return PeerStats.callAll(network, reachable(), request).stream()
+        .flatMap(response -> response.getDamagedIdsList().stream())
+        .map(ExtentId::of)
+        .toList();
   }
 
   private ClusterRoom roomIn(Layout layout) {

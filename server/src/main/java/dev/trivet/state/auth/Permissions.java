@@ -119,6 +119,7 @@ public final class Permissions {
           command.getRestore().hasEnd() && isRestored(command.getRestore().getEnd().getId())
               ? null
               : rules.refuseRoot(asker);
+      case ERASURE -> command.getErasure().hasStart() ? rules.refuseRoot(asker) : null;
       case BACKUP_RUN, STANDBY -> rules.refuseRoot(asker);
       case RESTORE_STEP ->
           isRestored(command.getRestoreStep().getFinish().getId())

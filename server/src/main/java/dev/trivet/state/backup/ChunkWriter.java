@@ -2,16 +2,18 @@ package dev.trivet.state.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.RowChunk;
+import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -30,17 +32,51 @@ public final class ChunkWriter {
   private final Rows rows;
   private final Consumer<ExportedChunk> target;
   private final RowChunk.Builder chunk = RowChunk.newBuilder();
-  private final Set<ExtentId> extents = new TreeSet<>();
+  private final Excerpts excerpts;
+
+  /** With their sizes. */
+  private final Map<ExtentId, Long> extents = new TreeMap<>();
+
   private long bytes;
 
   public ChunkWriter(Rows rows, Consumer<ExportedChunk> target) {
+    this(rows, Excerpts.NONE, target);
+  }
+
+  @Internal
+  public ChunkWriter(Rows rows, Excerpts excerpts, Consumer<ExportedChunk> target) {
     this.rows = rows;
+    this.excerpts = excerpts;
     this.target = target;
   }
 
   /** Notes an extent that the next row refers to. */
   public void refer(ByteString extentId) {
-    extents.add(ExtentId.of(extentId));
+    var _ = extents.computeIfAbsent(ExtentId.of(extentId), this::sizeOf);
+  }
+
+  /**
+   * Notes a range that the next row refers to, and returns what the row must have in its place.
+   *
+   * @param volume as in {@link Excerpts#find}
+   */
+  @Internal
+  public ExtentRange refer(long volume, ExtentRange range, long length) {
+    ExtentRange inExcerpt = excerpts.find(volume, range, length);
+    if (inExcerpt == null) {
+      refer(range.getExtentId());
+      return range;
+    }
+    extents.put(ExtentId.of(inExcerpt.getExtentId()), inExcerpt.getSizeBytes());
+    return inExcerpt;
+  }
+
+  private long sizeOf(ExtentId id) {
+    byte[] row = rows.get(Table.EXTENT, id.toBytes());
+    if (row == null) {
+      throw new IllegalStateException("a row refers to the unknown extent " + id);
+    }
+    return BackupRuns.parse(ExtentRecord.parser(), row).getSizeBytes();
   }
 
   public void add(Table table, byte[] key, byte[] value) {
@@ -86,14 +122,8 @@ public final class ChunkWriter {
     }
     ExportedChunk.Builder exported =
         ExportedChunk.newBuilder().setRows(chunk.build().toByteString());
-    for (ExtentId id : extents) {
-      byte[] row = rows.get(Table.EXTENT, id.toBytes());
-      if (row == null) {
-        throw new IllegalStateException("a row refers to the unknown extent " + id);
-      }
-      long size = BackupRuns.parse(ExtentRecord.parser(), row).getSizeBytes();
-      exported.addExtentsBuilder().setId(id.toByteString()).setSizeBytes(size);
-    }
+    extents.forEach(
+        (id, size) -> exported.addExtentsBuilder().setId(id.toByteString()).setSizeBytes(size));
     target.accept(exported.build());
     chunk.clear();
     extents.clear();

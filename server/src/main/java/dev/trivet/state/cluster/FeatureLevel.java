@@ -101,6 +101,8 @@ public final class FeatureLevel {
       case BACKUP_RUN -> command.getBackupRun().hasHistory() ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case RESTORE_STEP -> EXTENDED_STORAGE;
       case STANDBY -> LARGE_DATA;
+      case ERASURE -> VERSION_0_5;
+      case EXPIRE_DUE -> command.getExpireDue().getPausesBackfill() ? VERSION_0_5 : 0;
       case OBJECT ->
           command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;

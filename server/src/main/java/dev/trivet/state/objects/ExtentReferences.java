@@ -2,6 +2,7 @@ package dev.trivet.state.objects;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
@@ -112,6 +113,27 @@ public final class ExtentReferences {
       context.rows().delete(Table.MISSING, id.toBytes());
       context.tell(new Change.ExtentReleased(id));
     }
+  }
+
+  /**
+   * Records that an extent may hold deleted data, so that backups leave that out and the cleaner
+   * erases it. Does nothing below feature level 8, or if the extent is garbage.
+   */
+  @Internal
+  public static void noteDeletion(EntryContext context, ExtentId id) {
+    ExtentRecord record =
+        FeatureLevel.in(context.rows()) < FeatureLevel.VERSION_0_5 ? null : record(context, id);
+    if (record != null && record.getReferences() > 0 && record.getDeletedMillis() == 0) {
+      ExtentRecord noted = record.toBuilder().setDeletedMillis(context.timeMillis()).build();
+      write(context, id, noted, record.getReferences());
+    }
+  }
+
+  /** Like {@link #release}, for the reference of deleted data. */
+  @Internal
+  public static void releaseDeleted(EntryContext context, ExtentId id) {
+    release(context, id);
+    noteDeletion(context, id);
   }
 
   /** Deletes the rows of an extent that is garbage. */

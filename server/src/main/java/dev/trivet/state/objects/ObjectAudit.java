@@ -1,5 +1,6 @@
 package dev.trivet.state.objects;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
@@ -32,10 +33,18 @@ public final class ObjectAudit {
 
   /** Names the object versions and uploads that use a selected extent, in words for people. */
   public static void forEachUser(Rows rows, Predicate<ExtentId> isSelected, Consumer<String> sink) {
+    forEachUserOfRanges(rows, RangeFilter.of(isSelected), sink);
+  }
+
+  /** Like {@link #forEachUser}, for those that use a selected range. */
+  @Internal
+  public static void forEachUserOfRanges(Rows rows, RangeFilter isSelected, Consumer<String> sink) {
     forEachVersion(
         rows,
         (bucket, name, manifest) -> {
-          if (extents(manifest).anyMatch(isSelected)
+          if (manifest.getExtentsList().stream()
+                  .anyMatch(
+                      each -> isSelected.test(ExtentId.of(each.getId()), 0, each.getSizeBytes()))
               || isPackedIn(rows, bucket, manifest, isSelected)
               || (manifest.getPartsId() != 0
                   && partsUse(rows, manifest.getPartsId(), Parts.COMPLETED, isSelected))) {
@@ -108,17 +117,27 @@ public final class ObjectAudit {
   }
 
   private static boolean isPackedIn(
-      Rows rows, String bucket, Manifest manifest, Predicate<ExtentId> isSelected) {
+      Rows rows, String bucket, Manifest manifest, RangeFilter isSelected) {
     Slice content =
         manifest.getIsInline() ? SmallObjects.of(bucket).find(rows, manifest.getVersion()) : null;
-    return content != null
-        && content.hasExtent()
-        && isSelected.test(SmallObjects.idOfPack(content));
+    return content != null && isSelected.test(content);
   }
 
-  private static boolean partsUse(Rows rows, long id, byte kind, Predicate<ExtentId> isSelected) {
+  private static boolean partsUse(Rows rows, long id, byte kind, RangeFilter isSelected) {
     boolean[] isFound = {false};
-    forEachPart(rows, id, kind, part -> isFound[0] |= extents(part).anyMatch(isSelected));
+    forEachPart(
+        rows,
+        id,
+        kind,
+        part ->
+            isFound[0] |=
+                part.getPiecesList().stream()
+                    .anyMatch(
+                        piece ->
+                            isSelected.test(
+                                ExtentId.of(piece.getExtent().getId()),
+                                piece.getOffset(),
+                                piece.getLength())));
     return isFound[0];
   }
 

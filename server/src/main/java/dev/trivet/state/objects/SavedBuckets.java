@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.blobs.BucketConfig;
+import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
+import dev.trivet.proto.blobs.Piece;
+import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.backup.ChunkWriter;
@@ -56,23 +59,43 @@ public final class SavedBuckets {
       try (Cursor cursor = Parts.scanCompleted(rows, manifest.getPartsId())) {
         while (cursor.next()) {
           Part part = ObjectRows.decode(Part.parser(), cursor.value());
-          part.getPiecesList().forEach(piece -> out.refer(piece.getExtent().getId()));
-          out.add(Table.PART, cursor.key(), cursor.value());
+          Part.Builder saved = part.toBuilder();
+          saved.getPiecesBuilderList().forEach(piece -> refer(piece, out));
+          out.add(Table.PART, cursor.key(), saved.build().toByteArray());
         }
       }
     }
     manifest.getExtentsList().forEach(extent -> out.refer(extent.getId()));
     SavedObject.Builder saved = SavedObject.newBuilder().setManifest(manifest);
     if (manifest.getIsInline()) {
-      Slice content = SmallObjects.of(bucket).require(rows, manifest);
+      SmallObjects objects = SmallObjects.of(bucket);
+      Slice content = objects.require(rows, manifest);
       saved.setInlineContent(content.getInline());
       if (content.hasExtent()) {
+        ExtentRange range = out.refer(objects.volume(), content.getExtent(), content.getLength());
         // Readers of a backup look in the manifest for the extents that an object needs.
-        saved.getManifestBuilder().addExtents(SmallObjects.packOf(content));
-        saved.setPackOffset(content.getExtent().getOffset());
-        out.refer(content.getExtent().getExtentId());
+        saved
+            .getManifestBuilder()
+            .addExtents(SmallObjects.packOf(content.toBuilder().setExtent(range).build()));
+        saved.setPackOffset(range.getOffset());
       }
     }
     return ObjectRows.encode(saved.build());
+  }
+
+  /** A part that was copied from a range of an object may be intact in a damaged extent. */
+  private static void refer(Piece.Builder piece, ChunkWriter out) {
+    ExtentRange.Builder stored =
+        ExtentRange.newBuilder()
+            .setExtentId(piece.getExtent().getId())
+            .setOffset(piece.getOffset())
+            .setSizeBytes(piece.getExtent().getSizeBytes());
+    ExtentRange saved = out.refer(0, stored.build(), piece.getLength());
+    if (!saved.getExtentId().equals(stored.getExtentId())) {
+      piece
+          .setOffset(saved.getOffset())
+          .setExtent(
+              Extent.newBuilder().setId(saved.getExtentId()).setSizeBytes(saved.getSizeBytes()));
+    }
   }
 }

@@ -135,7 +135,7 @@ public record SmallObjects(long volume) {
       context.rows().delete(Table.SLICE, sliceKey(version));
     }
     if (slice != null && slice.hasExtent()) {
-      ExtentReferences.release(context, idOfPack(slice));
+      ExtentReferences.releaseDeleted(context, idOfPack(slice));
     } else {
       context.rows().delete(Table.INLINE, ObjectRows.number(version));
     }

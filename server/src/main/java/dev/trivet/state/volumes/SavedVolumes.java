@@ -1,5 +1,6 @@
 package dev.trivet.state.volumes;
 
+import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.VolumeRecord;
@@ -38,6 +39,9 @@ public final class SavedVolumes {
    */
   private final LongSummaryStatistics deferred = new LongSummaryStatistics();
 
+  /** Whether the volume may have slices of deleted files, and no snapshot that needs them. */
+  private final boolean dropsDeleted;
+
   private int sweepRows;
 
   private SavedVolumes(Rows rows, VolumeRecord volume, ChunkWriter out) {
@@ -45,6 +49,7 @@ public final class SavedVolumes {
     this.live = Layers.live(rows, volume);
     this.volume = volume;
     this.out = out;
+    this.dropsDeleted = VolumeQueries.hasSweepBacklog(rows) && keptSnapshots().isEmpty();
   }
 
   public static void write(Rows rows, VolumeRecord volume, ChunkWriter out) {
@@ -197,13 +202,23 @@ public final class SavedVolumes {
   }
 
   private void add(Table table, byte[] key, byte[] value) {
+    byte[] saved = value;
     if (SavedRows.isSlice(table, key)) {
+      if (table == Table.SLICE && isOnlyLeftToSweep(VolumeRows.second(key))) {
+        return;
+      }
       Slice slice = VolumeRows.parse(table, value, Slice.parser());
       if (slice.hasExtent()) {
-        out.refer(slice.getExtent().getExtentId());
+        ExtentRange range = out.refer(volume.getId(), slice.getExtent(), slice.getLength());
+        saved = slice.toBuilder().setExtent(range).build().toByteArray();
       }
     }
-    out.add(table, withoutVolume(key), value);
+    out.add(table, withoutVolume(key), saved);
+  }
+
+  /** Whether these slices are of a deleted file that no snapshot has. */
+  private boolean isOnlyLeftToSweep(long content) {
+    return dropsDeleted && Sweep.isPending(rows, volume.getId(), content);
   }
 
   private static byte[] withoutVolume(byte[] key) {

@@ -7,6 +7,7 @@ import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
+import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.StepBudget;
 import dev.trivet.state.volumes.slices.DeferredRanges;
 import dev.trivet.state.volumes.slices.LiveSlices;
@@ -58,6 +59,9 @@ final class SliceMap {
    */
   private long lastWritten;
 
+  /** Whether the bytes that are being cut out count as deleted, not as overwritten in place. */
+  private boolean isDeleting;
+
   SliceMap(VolumeWriter volume, InodeRecord.Builder inode) {
     this.volume = volume;
     this.inode = inode;
@@ -82,6 +86,7 @@ final class SliceMap {
   void put(Slice slice) {
     Attributes.Builder attributes = inode.getAttributesBuilder();
     if (slice.getOffset() < limit(inode)) {
+      isDeleting = attributes.getSizeBytes() <= SavedRows.ERASED_FILE_BYTES;
       cut(slice.getOffset(), end(slice));
     }
     write(slice);
@@ -98,6 +103,7 @@ final class SliceMap {
   void punch(long from, long to) {
     if (from < to) {
       deferred.reserved().remove(from, to);
+      isDeleting = true;
       cut(from, to);
     }
   }
@@ -147,6 +153,7 @@ final class SliceMap {
   }
 
   private void removeFirstDiscarded() {
+    isDeleting = true;
     long from = deferred.discarded().first();
     long to = deferred.discarded().skipForward(from);
     try (Cursor cursor = volume.rows().scan(Table.SLICE, row(from), row(to))) {
@@ -250,6 +257,9 @@ final class SliceMap {
 
     if (old.hasExtent() && !hasLeft && !hasRight) {
       ExtentReferences.release(context, extentOf(old));
+    }
+    if (old.hasExtent() && isDeleting) {
+      ExtentReferences.noteDeletion(context, extentOf(old));
     }
     volume.addStored(inode, Math.max(from, old.getOffset()) - Math.min(to, end(old)));
   }

@@ -55,6 +55,9 @@ public final class SliceMoves {
 
   private long lastContent;
 
+  /** False if the current move has no row left, because its data was deleted after the copy. */
+  private boolean hasFoundRow;
+
   private SliceMoves(EntryContext context, MoveSlices command) {
     this.context = context;
     this.volume = command.getVolumeId();
@@ -93,7 +96,9 @@ public final class SliceMoves {
     // With this temporary reference, the extent becomes garbage at once if nothing is moved.
     moves.retainTarget();
     long targetOffset = 0;
+    boolean hasDeletedData = false;
     for (SliceMove move : command.getMovesList()) {
+      moves.hasFoundRow = false;
       if (SmallObjects.isPseudoVolume(moves.volume)) {
         moves.applyToObject(move, targetOffset);
       } else if (move.getGeneration() == 0) {
@@ -101,9 +106,13 @@ public final class SliceMoves {
       } else {
         moves.applyToSaved(move, targetOffset);
       }
+      hasDeletedData |= !moves.hasFoundRow;
       targetOffset += move.getLength();
     }
     ExtentReferences.release(context, moves.target);
+    if (hasDeletedData) {
+      ExtentReferences.noteDeletion(context, moves.target);
+    }
     return DONE;
   }
 
@@ -143,6 +152,7 @@ public final class SliceMoves {
   private void applyToObject(SliceMove move, long targetOffset) {
     SmallObjects objects = new SmallObjects(volume);
     Slice slice = objects.findMovable(context.rows(), move.getContent());
+    hasFoundRow = slice != null;
     if (slice != null && slice.getLength() == move.getLength() && isUnchanged(slice, move)) {
       objects.move(context.rows(), move.getContent(), inTarget(slice, targetOffset));
       releaseSource(slice);
@@ -155,6 +165,7 @@ public final class SliceMoves {
         SavedRows.sliceKey(
             VolumeRows.slice(volume, move.getContent(), move.getOffset()), move.getGeneration());
     Slice slice = VolumeRows.find(context.rows(), Table.SAVED_ROW, key, Slice.parser());
+    hasFoundRow = slice != null;
     if (slice != null && slice.getLength() == move.getLength() && isUnchanged(slice, move)) {
       context.rows().put(Table.SAVED_ROW, key, inTarget(slice, targetOffset).toByteArray());
       releaseSource(slice);
@@ -162,6 +173,7 @@ public final class SliceMoves {
   }
 
   private void moveIfUnchanged(Slice slice, SliceMove move, long targetOffset) {
+    hasFoundRow = true;
     if (isUnchanged(slice, move)) {
       pointAtTarget(move.getContent(), slice, targetOffset + slice.getOffset() - move.getOffset());
       releaseSource(slice);

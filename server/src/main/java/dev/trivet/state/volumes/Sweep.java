@@ -362,7 +362,7 @@ public final class Sweep {
           shared.delete(Table.SLICE, cursor.key());
         }
         if (slice.hasExtent()) {
-          ExtentReferences.release(context, SliceMap.extentOf(slice));
+          ExtentReferences.releaseDeleted(context, SliceMap.extentOf(slice));
         }
         rowsLeft--;
         bytesLeft -= cursor.value().length;

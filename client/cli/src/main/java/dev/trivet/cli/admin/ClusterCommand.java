@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
       ClusterAddCommand.class,
       ClusterDrainCommand.class,
       ClusterSetCommand.class,
+      ClusterEraseCommand.class,
       ClusterFinalizeCommand.class
     })
 public final class ClusterCommand {

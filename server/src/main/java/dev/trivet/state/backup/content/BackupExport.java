@@ -1,6 +1,8 @@
 package dev.trivet.state.backup.content;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.internal.ByteRanges;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.Section;
@@ -12,9 +14,11 @@ import dev.trivet.proto.snapshot.SnapshotPart;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.ChunkWriter;
+import dev.trivet.state.backup.Excerpts;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SavedBuckets;
 import dev.trivet.state.snapshots.KeySnapshot;
@@ -24,6 +28,7 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** The parts of a backup, read from one view. About one chunk is in memory at a time. */
@@ -35,12 +40,14 @@ public final class BackupExport {
   private final ChunkWriter chunks;
   private SnapshotEnd end = SnapshotEnd.getDefaultInstance();
 
-  private BackupExport(Rows rows, Consumer<BackupPart> target) {
+  private BackupExport(Rows rows, Excerpts excerpts, Consumer<BackupPart> target) {
     this.rows = rows;
     this.target = target;
     this.chunks =
         new ChunkWriter(
-            rows, chunk -> target.accept(BackupPart.newBuilder().setChunk(chunk).build()));
+            rows,
+            excerpts,
+            chunk -> target.accept(BackupPart.newBuilder().setChunk(chunk).build()));
   }
 
   /**
@@ -50,7 +57,25 @@ public final class BackupExport {
    * @throws dev.trivet.errors.TrivetException RESTORING
    */
   public static void read(Rows rows, SnapshotHead head, Consumer<BackupPart> target) {
-    BackupExport export = new BackupExport(rows, target);
+    read(rows, head, Excerpts.NONE, target);
+  }
+
+  /**
+   * Like {@link #read}, but the rows refer to excerpts of the extents that have deleted or lost
+   * bytes.
+   */
+  @Internal
+  public static void readWithExcerpts(
+      Rows rows, SnapshotHead head, Map<ExtentId, ByteRanges> lost, Consumer<BackupPart> target) {
+    Excerpts excerpts =
+        new ExcerptCutter(
+            rows, lost, each -> target.accept(BackupPart.newBuilder().setExcerpt(each).build()));
+    read(rows, head, excerpts, target);
+  }
+
+  private static void read(
+      Rows rows, SnapshotHead head, Excerpts excerpts, Consumer<BackupPart> target) {
+    BackupExport export = new BackupExport(rows, excerpts, target);
     KeySnapshot.read(rows, head, export::keys);
     export.clusterRows();
     export.volumes();

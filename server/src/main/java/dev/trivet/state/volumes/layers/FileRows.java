@@ -181,7 +181,7 @@ public final class FileRows implements Rows {
     if (!Arrays.equals(old, value)) {
       SavedRows.retain(context, table, value);
       change(table, key, value);
-      SavedRows.release(context, table, old);
+      SavedRows.release(context, table, key, old);
     }
     return old == null ? 0 : old.length;
   }

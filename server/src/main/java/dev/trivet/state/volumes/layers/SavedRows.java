@@ -1,14 +1,18 @@
 package dev.trivet.state.volumes.layers;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.volumes.VolumeSnapshot;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -21,6 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SavedRows {
   static final byte[] ABSENT = {};
+
+  /**
+   * In a file up to this size, overwritten data counts as deleted. For larger ones, such as those
+   * of databases, that would mean copying them again and again. Part of the log's format.
+   */
+  @Internal public static final long ERASED_FILE_BYTES = 1 << 20;
 
   private SavedRows() {}
 
@@ -111,7 +121,7 @@ public final class SavedRows {
         byte[] value = cursor.value();
         if (!isNeeded) {
           context.rows().delete(Table.SAVED_ROW, key, value);
-          release(context, RowKeys.tableOf(key), value);
+          release(context, RowKeys.tableOf(key), RowKeys.rowKeyOf(key), value);
         }
         budget.spend(value.length);
         previous = key;
@@ -146,7 +156,7 @@ public final class SavedRows {
       return bytes;
     }
     context.rows().delete(Table.SAVED_ROW, savedKey, value);
-    release(context, table, value);
+    release(context, table, key, value);
     return bytes + value.length;
   }
 
@@ -167,10 +177,29 @@ public final class SavedRows {
     }
   }
 
-  static void release(EntryContext context, Table table, byte @Nullable [] row) {
+  /** The data counts as deleted, unless its file lives on as a large one. */
+  static void release(EntryContext context, Table table, byte[] key, byte @Nullable [] row) {
     ExtentId extent = extentOf(table, row);
     if (extent != null) {
       ExtentReferences.release(context, extent);
+      if (FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_5
+          && !isOfLargeFile(context.rows(), key)) {
+        ExtentReferences.noteDeletion(context, extent);
+      }
+    }
+  }
+
+  /** Whether the file of a slice's key has a live slice that starts beyond a small file's end. */
+  private static boolean isOfLargeFile(Rows rows, byte[] sliceKey) {
+    int offsetAt = 2 * Long.BYTES;
+    ByteBuffer from = ByteBuffer.wrap(Arrays.copyOf(sliceKey, offsetAt + Long.BYTES));
+    ByteBuffer to = ByteBuffer.wrap(from.array().clone());
+    try (Cursor cursor =
+        rows.scan(
+            Table.SLICE,
+            from.putLong(offsetAt, ERASED_FILE_BYTES).array(),
+            to.putLong(offsetAt, -1).array())) {
+      return cursor.next();
     }
   }
 

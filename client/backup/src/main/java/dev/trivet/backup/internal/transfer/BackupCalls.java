@@ -18,6 +18,7 @@ import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupsGrpc;
+import dev.trivet.proto.backup.ExtentRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.JobExtents;
 import dev.trivet.proto.backup.ListHistoryRequest;
@@ -36,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -103,10 +105,15 @@ public final class BackupCalls {
   }
 
   /** One attempt: another would read another instant, so the caller must start over. */
-  public void readRows(boolean isEncrypted, Consumer<BackupPart> receiver) {
+  public void readRows(
+      boolean isEncrypted, List<ExtentRanges> lost, Consumer<BackupPart> receiver) {
     stream(
         BackupsGrpc.getReadRowsMethod(),
-        ReadRowsRequest.newBuilder().setWithPortableKeys(isEncrypted).build(),
+        ReadRowsRequest.newBuilder()
+            .setWithPortableKeys(isEncrypted)
+            .setWithExcerpts(true)
+            .addAllLost(lost)
+            .build(),
         receiver);
   }
 
@@ -122,6 +129,14 @@ public final class BackupCalls {
           }
           return bytes.array();
         });
+  }
+
+  /** One attempt to read a range, which reports only the length of each part that arrives. */
+  public void probeExtent(ByteString id, long offset, long length, LongConsumer received) {
+    stream(
+        BackupsGrpc.getReadExtentMethod(),
+        ReadExtentRequest.newBuilder().setId(id).setOffset(offset).setLength(length).build(),
+        part -> received.accept(part.getData().size()));
   }
 
   /**

@@ -39,6 +39,7 @@ public record Details(Output output) {
     field("blobs", usage(bucket.getObjectCount(), bucket.getSizeBytes()));
     field("old versions", usage(bucket.getOldVersionCount(), bucket.getOldVersionBytes()));
     field("open uploads", usage(bucket.getUploadCount(), bucket.getUploadBytes()));
+    field("dead", bucket.getDeadBytes() + " bytes");
     field("quota", bucket.getQuotaBytes() == 0 ? "none" : bucket.getQuotaBytes() + " bytes");
     field("versioning", lowerCase(bucket.getVersioning()));
     field("object lock", bucket.hasObjectLock() ? "enabled" : "");

@@ -71,6 +71,11 @@ final class IndexKeys {
     return ByteBuffer.wrap(key).getLong();
   }
 
+  /** For a key of {@link #inExtent}. */
+  static ExtentId extentOfSlice(byte[] key) {
+    return ExtentId.of(Arrays.copyOfRange(key, PREFIX_BYTES, PREFIX_BYTES + ExtentId.BYTES));
+  }
+
   static ExtentId extentAtEndOf(byte[] key) {
     return ExtentId.of(Arrays.copyOfRange(key, key.length - ExtentId.BYTES, key.length));
   }

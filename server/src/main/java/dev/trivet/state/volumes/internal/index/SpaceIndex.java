@@ -9,6 +9,7 @@ import dev.trivet.store.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Queries of one volume's part of the index. The constants are part of the stored format. */
 public record SpaceIndex(Rows rows, long volume) {
@@ -56,6 +57,22 @@ public record SpaceIndex(Rows rows, long volume) {
   public List<SliceKey> slicesIn(ExtentId extent, int limit) {
     return slices(
         IndexKeys.inExtent(volume, extent, FIRST), IndexKeys.inExtent(volume, extent, END), limit);
+  }
+
+  /** The first extent after this one with a slice of this volume; null if there is none. */
+  public @Nullable ExtentId extentAfter(@Nullable ExtentId last) {
+    byte[] from =
+        last == null
+            ? IndexKeys.inExtent(volume, new ExtentId(0, 0), FIRST)
+            : IndexKeys.inExtent(volume, last, END);
+    byte[] to = IndexKeys.inExtent(volume, new ExtentId(-1, -1), END);
+    try (Cursor cursor = rows.scan(Table.SPACE_INDEX, from, to)) {
+      return cursor.next() ? IndexKeys.extentOfSlice(cursor.key()) : null;
+    }
+  }
+
+  public ExtentUsage usageOf(ExtentId extent) {
+    return ExtentUsage.of(rows, volume, extent);
   }
 
   /** The first inline slices that are worth moving. */

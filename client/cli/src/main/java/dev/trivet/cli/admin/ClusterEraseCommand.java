@@ -1,0 +1,113 @@
+package dev.trivet.cli.admin;
+
+import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.erasure.ErasureGrpc;
+import dev.trivet.proto.erasure.ErasureRecord;
+import dev.trivet.proto.erasure.ErasureStatus;
+import dev.trivet.proto.erasure.ErasureStatus.Phase;
+import dev.trivet.proto.erasure.GetErasureRequest;
+import dev.trivet.proto.erasure.StartErasureRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "erase-deleted",
+    description = "Remove deleted blobs and files from the extents on all disks now.",
+    footer = {
+      "Without this command, that takes up to seven days. It copies the live data that shares an",
+      "extent with deleted data, and waits until every member has removed the old extents. The work",
+      "goes on if it is interrupted. Exits with 7 if deleted data remains in an extent.",
+      "Example: trivet cluster erase-deleted"
+    })
+final class ClusterEraseCommand implements Callable<Integer> {
+  private static final int FEATURE_LEVEL = 8;
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+
+  @Option(
+      names = "--overwritten",
+      description =
+          "Also erase what was overwritten in files above 1 MiB. This can copy whole databases.")
+  private boolean withOverwritten;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    ErasureStatus status;
+    try (TrivetClient client = connection.connect()) {
+      status = erase(client);
+    }
+    ErasureRecord erasure = status.getLast();
+    output.show(
+        () -> status,
+        () -> List.of(Long.toString(erasure.getRewrittenExtents())),
+        () -> output.line("rewrote " + erasure.getRewrittenExtents() + " extents"));
+    if (erasure.getSkippedExtents() > 0) {
+      throw new CommandFailure(
+          ErrorCode.CHECK_FAILED.exception(
+              erasure.getSkippedExtents()
+                  + " extents still hold deleted data: they cannot be read, or are being restored"),
+          "delete or replace what 'trivet scrub start --wait' lists as lost, and try again");
+    }
+    if (status.getPhase() != Phase.FINISHED) {
+      throw new CommandFailure(
+          ErrorCode.CHECK_FAILED.exception(
+              "a member does not respond, and still has the deleted data"),
+          "it removes the data when it returns; see 'trivet cluster status'");
+    }
+    return 0;
+  }
+
+  private ErasureStatus erase(TrivetClient client) throws InterruptedException {
+    int level = client.cluster().status().getFeatureLevel();
+    if (level < FEATURE_LEVEL) {
+      throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
+          "erasing needs feature level %d, the cluster is at level %d"
+              .formatted(FEATURE_LEVEL, level));
+    }
+    StartErasureRequest start =
+        StartErasureRequest.newBuilder().setWithOverwritten(withOverwritten).build();
+    ErasureStatus status = BackupCalls.retrying(() -> stub(client).startErasure(start));
+    Phase shown = Phase.PHASE_UNSPECIFIED;
+    while (true) {
+      String activity = activity(status.getPhase());
+      if (activity == null) {
+        return status;
+      }
+      if (status.getPhase() != shown) {
+        output.hint(activity);
+        shown = status.getPhase();
+      }
+      Thread.sleep(POLL);
+      status =
+          BackupCalls.retrying(
+              () -> stub(client).getErasure(GetErasureRequest.getDefaultInstance()));
+    }
+  }
+
+  /** Null if there is nothing to wait for. */
+  private static @Nullable String activity(Phase phase) {
+    return switch (phase) {
+      case REWRITING -> "copying the live data";
+      case UNLINKING -> "waiting for the members to remove the old extents";
+      case WAITING_FOR_BACKUP -> "waiting for a running backup";
+      case FINISHED, WAITING_FOR_MEMBER, NEVER_STARTED, PHASE_UNSPECIFIED, UNRECOGNIZED -> null;
+    };
+  }
+
+  private static ErasureGrpc.ErasureBlockingStub stub(TrivetClient client) {
+    return ErasureGrpc.newBlockingStub(client.channel()).withDeadlineAfter(CALL_LIMIT);
+  }
+}

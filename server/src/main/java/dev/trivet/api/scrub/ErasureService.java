@@ -1,0 +1,101 @@
+package dev.trivet.api.scrub;
+
+import dev.trivet.api.edge.Calls;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.Internal;
+import dev.trivet.proto.erasure.ErasureCommand;
+import dev.trivet.proto.erasure.ErasureGrpc;
+import dev.trivet.proto.erasure.ErasureRecord;
+import dev.trivet.proto.erasure.ErasureStatus;
+import dev.trivet.proto.erasure.ErasureStatus.Phase;
+import dev.trivet.proto.erasure.GetErasureRequest;
+import dev.trivet.proto.erasure.StartErasureRequest;
+import dev.trivet.proto.log.Command;
+import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.backup.BackupRuns;
+import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.objects.Erasures;
+import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.objects.ObjectQueries.Garbage;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+
+/** Trivet's service Erasure. Methods block. */
+@Internal
+public final class ErasureService extends ErasureGrpc.ErasureImplBase {
+  private static final int PAGE = 500;
+
+  private final CommandLog log;
+  private final Store store;
+  private final ExtentStorage extents;
+
+  public ErasureService(CommandLog log, Store store, ExtentStorage extents) {
+    this.log = log;
+    this.store = store;
+    this.extents = extents;
+  }
+
+  @Override
+  public void startErasure(StartErasureRequest request, StreamObserver<ErasureStatus> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Command command =
+              Command.newBuilder()
+                  .setErasure(ErasureCommand.newBuilder().setStart(request))
+                  .build();
+          var _ = Calls.accepted(Calls.await(log.propose(command)));
+          return status();
+        });
+  }
+
+  @Override
+  public void getErasure(GetErasureRequest request, StreamObserver<ErasureStatus> observer) {
+    Calls.answer(observer, this::status);
+  }
+
+  private ErasureStatus status() {
+    Calls.awaitBarrier(log.readBarrier());
+    ErasureRecord last;
+    try (ReadView view = store.view()) {
+      last = Erasures.last(view);
+    }
+    Phase phase =
+        last.getNumber() == 0
+            ? Phase.NEVER_STARTED
+            : Erasures.isRewriting(last) ? Phase.REWRITING : unlinking(last.getRewrittenMillis());
+    return ErasureStatus.newBuilder().setPhase(phase).setLast(last).build();
+  }
+
+  /** Asks the members whether they still store any garbage from up to a log time. */
+  private Phase unlinking(long untilMillis) {
+    Phase phase = Phase.FINISHED;
+    Garbage last = new Garbage(new ExtentId(0, 0), 0);
+    while (true) {
+      List<Garbage> page;
+      long heldSinceMillis;
+      try (ReadView view = store.view()) {
+        page = ObjectQueries.garbage(view, last, untilMillis + 1, PAGE);
+        heldSinceMillis = BackupRuns.heldSinceMillis(view);
+      }
+      try {
+        if (extents.isAnyStored(page.stream().map(Garbage::id).toList())) {
+          return heldSinceMillis <= untilMillis ? Phase.WAITING_FOR_BACKUP : Phase.UNLINKING;
+        }
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.UNREACHABLE) {
+          throw e;
+        }
+        phase = Phase.WAITING_FOR_MEMBER;
+      }
+      if (page.size() < PAGE) {
+        return phase;
+      }
+      last = page.getLast();
+    }
+  }
+}
