@@ -78,6 +78,22 @@ final class ImportedKeysTest {
     assertThat(node.s3.listBuckets().buckets()).isEmpty();
   }
 
+  @Test
+  void ambiguousInputIsNeitherStoredNorShown(@TempDir Path directory) throws IOException {
+    String before = node.run(0, "access-key ls");
+    String shown = node.run(2, "access-key import app shop real-secret-1");
+    for (String text :
+        List.of(
+            "S3_SECRET=real-secret-1\nS3_KEY=shop\n",
+            "Key ID: GK0123456789abcdef01234567\nSecret key: (redacted)\n",
+            "MINIO_ROOT_USER: shopadmin\nMINIO_ROOT_PASSWORD: ${MINIO_PASSWORD}\n")) {
+      shown += node.run(2, "access-key import app " + Files.writeString(directory.resolve("k"), text));
+    }
+
+    assertThat(shown).doesNotContain("real-secret-1");
+    assertThat(node.run(0, "access-key ls")).isEqualTo(before);
+  }
+
   private static List<Path> filesWith(Path directory, String text) throws IOException {
     List<Path> found = new ArrayList<>();
     try (Stream<Path> paths = Files.walk(directory)) {

@@ -51,7 +51,9 @@ public final class AccessKeyCommand {
           "Store an access key of another S3 server, so that its clients keep working. Needs the root role.",
       footer = {
         "The input holds one key: the id and the secret key on two lines, AWS_ or MINIO_ variables,",
-        "a profile of the AWS CLI, rclone or s3cmd, or the JSON or CSV file of a web console.",
+        "a profile of the AWS CLI, rclone or s3cmd, the output of mc or Garage, or the JSON or CSV",
+        "file of a web console. Placeholders, variables, masked values and other ambiguous input are",
+        "rejected. In JSON, quotation marks and '$' within a value are taken literally.",
         "Example: trivet access-key import alice credentials.json"
       })
   int importKey(

@@ -34,6 +34,15 @@ record UsageError(String message, String nextStep) {
   static UsageError of(ParameterException error, List<String> arguments) {
     CommandSpec command = error.getCommandLine().getCommandSpec();
     if (error instanceof UnmatchedArgumentException unmatched
+        && command.qualifiedName().equals("trivet access-key import")
+        && !unmatched.getUnmatched().isEmpty()
+        && !unmatched.getUnmatched().getFirst().matches("(?s)--[a-z-]+(=.*)?")) {
+      // It may be the secret key.
+      return new UsageError(
+          "unexpected argument; the key is read from a file or standard input; " + usage(command),
+          help(command));
+    }
+    if (error instanceof UnmatchedArgumentException unmatched
         && !unmatched.getUnmatched().isEmpty()) {
       return unmatched(command, unmatched).withoutSecrets(command);
     }

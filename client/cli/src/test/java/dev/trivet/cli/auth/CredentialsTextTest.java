@@ -24,7 +24,19 @@ final class CredentialsTextTest {
         "Access Key: app\nSecret Key: s3/cr+et=\nExpiration: no-expiry",
         "{\"url\": \"x\", \"accessKey\": \"app\", \"secretKey\": \"s3/cr+et=\"}",
         "{\"AccessKey\": {\"AccessKeyId\": \"app\", \"SecretAccessKey\": \"s3/cr+et=\"}}",
-        "Access key ID,Secret access key\r\napp,\"s3/cr+et=\"\r\n"
+        "Access key ID,Secret access key\r\napp,\"s3/cr+et=\"\r\n",
+        "sep=;\r\nOur keys;;\r\nUser, team;Access key ID;Secret access key\r\n;;\r\n\"a;b\";app;s3/cr+et=",
+        "\"app\",\"s3/cr+et=\"",
+        "'app'\n's3/cr+et='\u200B",
+        "SECRET_KEY=of-the-framework\nS3_ACCESS_KEY=app\nS3_SECRET_KEY=s3/cr+et=\u00A0",
+        "environment:\n  - MINIO_ROOT_USER=app\n  - \"MINIO_ROOT_PASSWORD=s3/cr+et=\"\n  - A=${B}",
+        "[old]\ntype = s3\naccess_key_id = app\nsecret_access_key = s3/cr+et=\nsse_kms_key_id = k",
+        "$Env:AWS_ACCESS_KEY_ID = 'app'\r\n$Env:AWS_SECRET_ACCESS_KEY = 's3/cr+et='",
+        "set \"AWS_ACCESS_KEY_ID=app\"\r\nSET AWS_SECRET_ACCESS_KEY=s3/cr+et=",
+        "Key name: shop\nKey ID: app\nSecret key: s3/cr+et=\nCan create buckets: false",
+        "s3.access-key: app\ns3.secret-key: \"s3/cr+et=\"",
+        "{\"aliases\": {\"local\": {\"accessKey\": \"\", \"secretKey\": \"\"}, \"old\": {\"accessKey\": \"app\", \"secretKey\": \"s3\\/cr+et=\"}}}",
+        "{\"keys\": [{\"access_key\": \"app\", \"secret_key\": \"s3/cr+et=\"}], \"swift_keys\": [{\"secret_key\": \"other\"}]}"
       })
   void theUsualFormsGiveTheSameKey(String text) {
     ImportAccessKeyRequest.Builder key = CredentialsText.parse(text);
@@ -45,12 +57,91 @@ final class CredentialsTextTest {
         "secret_key=hidden\nregion=x",
         "access_key=a\nsecret_key=hidden\naccess_key=b",
         "access_key=a\nsecret_key=hidden\naws_session_token=t",
-        "Access key ID,Secret access key"
+        "Access key ID,Secret access key",
+        "S3_SECRET=hidden-1\nS3_KEY=shop-of-ours-and-more",
+        "S3_KEY=shop\nS3_SECRET=hidden-and-long",
+        "shop\nS3_SECRET=hidden-and-long",
+        "shop\nToken: hidden-and-long",
+        "TOKEN: hidden-and-long",
+        "S3_SECRET hidden-and-long",
+        "bucket:shop:hidden-and-long",
+        "shop hidden-and-long more",
+        "https://hidden.example.com",
+        "hidden-and-rather-long\nshopadmin",
+        "hidden-twice\nhidden-twice",
+        "access_key=hidden/0123456789+abcdefghijklmnopqrstuv\nsecret_key=AKIA0123456789ABCDEF",
+        "S3_ACCESS_KEY=shop\nS3_SECRET=hidden-1\nSECRET_KEY=hidden-2",
+        "[a]\naccess_key=shop\n[b]\nsecret_key=hidden-1",
+        "access_key=shop\nsecret_key=hidden-1\nsecret_key=hidden-2",
+        "access_key=shop\nsecret_key=\"hidden-1",
+        "access_key=shop\nsecret_key=“hidden-1”",
+        "access_key=shop\nsecret_key=hidden-1 region=x",
+        "access_key=shop\nsecret_key=hidden-1;",
+        "access_key=shop\nsecret_key=hidden$word",
+        "access_key=shop\nsecret_key=\"hidden\\\"1\"",
+        "access_key: shop\nsecret_key: 'hidden$$1'",
+        "access_key: shop\nsecret_key: *hidden_anchor",
+        "- MINIO_ROOT_USER=shop\n- MINIO_ROOT_PASSWORD=\"hidden-1\"",
+        "kind: Secret\ndata:\n  accessKey: c2hvcA==\n  secretKey: hiddenAAAA==",
+        "{\"accessKey\": \"a\", \"secretKey\": \"hidden-1\", \"secretKey\": \"hidden-2\"}",
+        "{\"accessKey\": \"a\", \"secretKey\": \"hidden-1\"}\n{\"accessKey\": \"b\", \"secretKey\": \"hidden-2\"}"
       })
   void anythingElseIsRejectedWithoutQuotingIt(String text) {
     assertThatThrownBy(() -> CredentialsText.parse(text))
         .isInstanceOf(TrivetException.class)
         .hasMessageNotContaining("hidden");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(redacted)",
+        "[REDACTED]",
+        "<secret>",
+        "<your secret key>",
+        "${MINIO_PASSWORD}",
+        "${MINIO_PASSWORD:-fallback}",
+        "$MINIO_PASSWORD",
+        "$(cat key.txt)",
+        "%MINIO_PASSWORD%",
+        "{{ minio_password }}",
+        "********",
+        "****************Qx7f",
+        "••••••••",
+        "xxxxxxxx",
+        "wJalr...EKEY",
+        "YOUR-SECRET-KEY-HERE",
+        "CHANGE_ME",
+        "ENC[AES256_GCM,data:abc]",
+        "op://vault/item/field",
+        "/run/secrets/minio"
+      })
+  void aPlaceholderIsNoKeyInAnyForm(String value) {
+    for (String form :
+        List.of(
+            "app\n%s",
+            "MINIO_ROOT_USER: app\nMINIO_ROOT_PASSWORD: %s",
+            "AWS_ACCESS_KEY_ID='%s'\nAWS_SECRET_ACCESS_KEY=s3/cr+et=",
+            "Key ID: app\nSecret key: %s",
+            "Access key\tSecret key\napp\t%s",
+            "{\"accessKey\": \"app\", \"secretKey\": \"%s\"}")) {
+      assertThatThrownBy(() -> CredentialsText.parse(form.replace("%s", value)), form)
+          .hasMessageContaining("placeholder")
+          .hasMessageNotContaining(value);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "app\np4$s#w*rd(1",
+        "access_key=app\nsecret_key='p4$s#w*rd(1'",
+        "[default]\naccess_key = app\nsecret_key = p4$s#w*rd(1",
+        "Access Key: app\nSecret Key: p4$s#w*rd(1",
+        "{\"accessKey\": \"app\", \"secretKey\": \"p4$s#w*rd(1\"}"
+      })
+  void specialCharactersStayWhereNoProgramReplacesThem(String text) {
+    assertThat(CredentialsText.parse(text).getSecretAccessKey()).isEqualTo("p4$s#w*rd(1");
   }
 
   @Test
