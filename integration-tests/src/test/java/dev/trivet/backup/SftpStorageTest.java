@@ -87,7 +87,7 @@ final class SftpStorageTest {
 
   private Storage open(String knownHosts, String password) {
     return new SftpStorage(
-        SftpLocation.parse(server.url()), new SshCredentials(knownHosts, "", password));
+        SftpLocation.parse(server.url()), new SshCredentials(knownHosts, "", password), _ -> {});
   }
 
   static void checkStorage(Storage storage, Path root, Runnable disconnect) throws IOException {

@@ -1,32 +1,16 @@
 package dev.trivet.backup.internal.sftp;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
-import java.security.KeyPair;
+import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
-import org.apache.sshd.client.SshClient;
-import org.apache.sshd.client.config.hosts.HostConfigEntryResolver;
 import org.apache.sshd.client.session.ClientSession;
-import org.apache.sshd.common.NamedResource;
-import org.apache.sshd.common.SshConstants;
-import org.apache.sshd.common.SshException;
-import org.apache.sshd.common.config.keys.FilePasswordProvider;
-import org.apache.sshd.common.keyprovider.KeyIdentityProvider;
-import org.apache.sshd.common.util.security.SecurityUtils;
-import org.apache.sshd.core.CoreModuleProperties;
-import org.apache.sshd.sftp.SftpModuleProperties;
 import org.apache.sshd.sftp.client.SftpClient;
 import org.apache.sshd.sftp.client.SftpClientFactory;
 import org.apache.sshd.sftp.common.SftpException;
@@ -34,84 +18,48 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One SSH connection with a few SFTP channels. It is opened on first use, and again if it is lost.
- * It reads nothing from {@code ~/.ssh}. Thread-safe.
+ *
+ * <p>OpenSSH serves a channel's requests one after another, so each concurrent request gets its own
+ * channel. Once the server has refused one, they share those that it allows. Thread-safe.
  */
 final class SftpConnection implements AutoCloseable {
-  /** OpenSSH allows ten by default. */
-  private static final int MAX_CHANNELS = 8;
+  /** OpenSSH allows ten channels by default. */
+  private static final int MAX_REQUESTS = 8;
 
   private static final int ATTEMPTS = 6;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Work on a channel that no other thread uses. It is repeated if the connection is lost. */
+  /** Work on a channel. It is repeated if the connection is lost. */
   interface Request<T> {
     T run(SftpClient sftp) throws IOException;
   }
 
-  private final SftpLocation server;
-  private final SshClient client = SshClient.setUpDefaultClient();
-  private final Semaphore permits = new Semaphore(MAX_CHANNELS, true);
+  private static final class Channel {
+    final SftpClient sftp;
 
-  @GuardedBy("this") private final Deque<SftpClient> idle = new ArrayDeque<>();
+    /** Guarded by the connection. */
+    int requests;
+
+    Channel(SftpClient sftp) {
+      this.sftp = sftp;
+    }
+  }
+
+  private final SftpLocation server;
+  private final SshLogin login;
+  private final Semaphore permits = new Semaphore(MAX_REQUESTS, true);
+
+  @GuardedBy("this") private final List<Channel> channels = new ArrayList<>();
+
+  @GuardedBy("this") private int maxChannels = MAX_REQUESTS;
 
   @GuardedBy("this") private @Nullable ClientSession session;
-
-  private volatile String hostKeyProblem = "";
 
   /** Until then a failure is more likely a mistake than an outage, and is not retried. */
   private volatile boolean hasConnected;
 
   SftpConnection(SftpLocation server, SshCredentials credentials) {
     this.server = server;
-    KnownHostKeys known = new KnownHostKeys(server, credentials.knownHosts());
-    client.setServerKeyVerifier(
-        (_, _, key) -> {
-          String problem = known.problemWith(key);
-          hostKeyProblem = problem;
-          return problem.isEmpty();
-        });
-    client.setSignatureFactories(preferring(client.getSignatureFactories(), known::hasKeyFor));
-    // The JVM has hardware support for AES, but not for the library's ChaCha20.
-    client.setCipherFactories(
-        preferring(client.getCipherFactories(), name -> name.contains("-gcm")));
-    client.setHostConfigEntryResolver(HostConfigEntryResolver.EMPTY);
-    client.setKeyIdentityProvider(KeyIdentityProvider.EMPTY_KEYS_PROVIDER);
-    if (credentials.privateKey().isEmpty()) {
-      client.addPasswordIdentity(credentials.password());
-    } else {
-      client.addPublicKeyIdentity(keyOf(credentials));
-    }
-    CoreModuleProperties.NIO_WORKERS.set(client, 2);
-    CoreModuleProperties.TCP_NODELAY.set(client, true);
-    // Also limits the wait for each response.
-    CoreModuleProperties.IDLE_TIMEOUT.set(client, TIMEOUT.multipliedBy(2));
-    SftpModuleProperties.SFTP_CHANNEL_OPEN_TIMEOUT.set(client, TIMEOUT);
-  }
-
-  private static <T extends NamedResource> List<T> preferring(
-      List<T> algorithms, Predicate<String> isPreferred) {
-    return algorithms.stream()
-        .sorted(Comparator.comparing(each -> !isPreferred.test(each.getName())))
-        .toList();
-  }
-
-  private static KeyPair keyOf(SshCredentials credentials) {
-    String problem =
-        "--repo-ssh-key is not a private key, or needs its passphrase in --repo-ssh-password-file";
-    try {
-      Iterable<KeyPair> keys =
-          SecurityUtils.loadKeyPairIdentities(
-              null,
-              NamedResource.ofName("the key"),
-              new ByteArrayInputStream(credentials.privateKey().getBytes(UTF_8)),
-              FilePasswordProvider.of(credentials.password()));
-      if (keys != null && keys.iterator().hasNext()) {
-        return keys.iterator().next();
-      }
-    } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(problem, e);
-    }
-    throw ErrorCode.INVALID_ARGUMENT.exception(problem);
+    this.login = new SshLogin(server, credentials);
   }
 
   /** An {@link SftpException} is the server's response, and is not retried. */
@@ -121,7 +69,7 @@ final class SftpConnection implements AutoCloseable {
         return callOnce(request);
       } catch (IOException e) {
         if (e instanceof SftpException
-            || !hasConnected
+            || !(hasConnected || e instanceof SshLogin.TurnedAway)
             || attempt == ATTEMPTS
             || Thread.currentThread().isInterrupted()) {
           throw e;
@@ -133,77 +81,74 @@ final class SftpConnection implements AutoCloseable {
 
   <T> T callOnce(Request<T> request) throws IOException {
     permits.acquireUninterruptibly();
-    SftpClient sftp = null;
-    boolean isReusable = false;
     try {
-      sftp = borrow();
-      T result = request.run(sftp);
-      isReusable = true;
-      return result;
-    } catch (IllegalStateException e) {
-      // The library reports some uses of a closed channel in this way.
-      throw new IOException(e.getMessage(), e);
-    } finally {
-      if (sftp != null) {
-        giveBack(sftp, isReusable);
+      Channel channel = borrow();
+      try {
+        return request.run(channel.sftp);
+      } catch (SftpException | InterruptedIOException e) {
+        throw e;
+      } catch (IOException e) {
+        abandon(channel);
+        throw e;
+      } catch (IllegalStateException e) {
+        // The library reports some uses of a closed channel in this way.
+        abandon(channel);
+        throw new IOException(e.getMessage(), e);
+      } finally {
+        giveBack(channel);
       }
+    } finally {
       permits.release();
     }
   }
 
-  private synchronized SftpClient borrow() throws IOException {
-    idle.removeIf(each -> !each.isOpen());
-    if (!idle.isEmpty()) {
-      return idle.pop();
-    }
+  private synchronized Channel borrow() throws IOException {
     if (session == null || !session.isOpen()) {
-      session = connect();
+      channels.clear();
+      session = login.connect();
     }
+    channels.removeIf(each -> !each.sftp.isOpen());
+    if (channels.size() < maxChannels && channels.stream().allMatch(each -> each.requests > 0)) {
+      addChannel(session);
+    }
+    Channel channel =
+        channels.stream().min(Comparator.comparingInt(each -> each.requests)).orElseThrow();
+    channel.requests++;
+    return channel;
+  }
+
+  @GuardedBy("this") private void addChannel(ClientSession open) throws IOException {
     try {
-      SftpClient sftp = SftpClientFactory.instance().createSftpClient(session, 3);
+      channels.add(new Channel(SftpClientFactory.instance().createSftpClient(open, 3)));
       hasConnected = true;
-      return sftp;
-    } catch (IOException e) {
-      var _ = session.close(true);
-      throw e;
+    } catch (IOException | IllegalStateException e) {
+      if (!channels.isEmpty()) {
+        maxChannels = channels.size();
+        return;
+      }
+      var _ = open.close(true);
+      if (hasConnected) {
+        throw new IOException("the server did not start SFTP again", e);
+      }
+      throw ErrorCode.REPOSITORY_UNUSABLE.exception(
+          "%s accepted the login of %s, but did not start SFTP; check its Subsystem, ForceCommand and the owner of its ChrootDirectory, and that the account's shell prints nothing"
+              .formatted(server.host(), server.user()),
+          e);
     }
   }
 
-  private synchronized void giveBack(SftpClient sftp, boolean isReusable) {
-    if (isReusable) {
-      idle.push(sftp);
-    } else {
-      var _ = sftp.getClientChannel().close(false);
-    }
+  /** A server may still count a channel that was just closed, so the next one needs a new login. */
+  private static void abandon(Channel channel) {
+    var _ = channel.sftp.getClientSession().close(true);
   }
 
-  private ClientSession connect() throws IOException {
-    if (!client.isStarted()) {
-      client.start();
-    }
-    hostKeyProblem = "";
-    ClientSession opened =
-        client.connect(server.user(), server.host(), server.port()).verify(TIMEOUT).getSession();
-    try {
-      opened.auth().verify(TIMEOUT);
-      return opened;
-    } catch (IOException e) {
-      var _ = opened.close(true);
-      if (!hostKeyProblem.isEmpty()) {
-        throw ErrorCode.REPOSITORY_UNUSABLE.exception(hostKeyProblem, e);
-      }
-      if (e instanceof SshException ssh
-          && ssh.getDisconnectCode()
-              == SshConstants.SSH2_DISCONNECT_NO_MORE_AUTH_METHODS_AVAILABLE) {
-        throw ErrorCode.REPOSITORY_UNUSABLE.exception(
-            server.host() + " rejected the key or password of " + server.user(), e);
-      }
-      throw e;
-    }
+  private synchronized void giveBack(Channel channel) {
+    assert channel.requests > 0 : "a channel was returned twice";
+    channel.requests--;
   }
 
   @Override
   public void close() {
-    client.stop();
+    login.close();
   }
 }

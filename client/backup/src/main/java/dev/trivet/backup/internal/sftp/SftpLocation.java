@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param path as in the URL: absolute, or {@code /~} and a path from the user's home directory
  */
 public record SftpLocation(String user, String host, int port, String path) {
-  private static final int DEFAULT_PORT = 22;
+  static final int DEFAULT_PORT = 22;
   private static final Pattern URL =
       Pattern.compile(
           "(?i:sftp)://([^:/\\s]+)@(\\w[\\w.-]*|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5})?)?(/\\P{Cntrl}*)");

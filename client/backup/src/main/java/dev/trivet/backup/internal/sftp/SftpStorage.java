@@ -8,35 +8,29 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.PlainMessages;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.channels.UnresolvedAddressException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 import org.apache.sshd.sftp.client.SftpClient;
 import org.apache.sshd.sftp.client.SftpClient.OpenMode;
-import org.apache.sshd.sftp.client.extensions.openssh.OpenSSHFsyncExtension;
-import org.apache.sshd.sftp.client.extensions.openssh.OpenSSHPosixRenameExtension;
 import org.apache.sshd.sftp.client.impl.AbstractSftpClient;
 import org.apache.sshd.sftp.client.impl.SftpInputStreamAsync;
-import org.apache.sshd.sftp.client.impl.SftpOutputStreamAsync;
 import org.apache.sshd.sftp.common.SftpConstants;
 import org.apache.sshd.sftp.common.SftpException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files on an SFTP server, laid out as in a {@link DirectoryStorage}. Writing needs OpenSSH's
- * extension for atomic renames. Files are synced if the server has the extension for that.
+ * Files on an SFTP server, laid out as in a {@link DirectoryStorage}. Replacing a file needs
+ * OpenSSH's extension for atomic renames. Files are synced if the server has the extension for that.
  */
 public final class SftpStorage implements Storage {
   /** Every server accepts requests of this size. The streams keep many in flight. */
-  private static final int REQUEST_BYTES = 32 << 10;
+  static final int REQUEST_BYTES = 32 << 10;
 
   private static final int CONCURRENT_DIRECTORIES = 6;
   private static final int MAX_BUFFERED_ENTRIES = 4096;
@@ -48,9 +42,16 @@ public final class SftpStorage implements Storage {
 
   private final SftpLocation location;
   private final SftpConnection connection;
+  private final SftpWriter writer;
 
   /** Does not connect yet. Throws INVALID_ARGUMENT if the private key cannot be read. */
-  public SftpStorage(SftpLocation location, SshCredentials credentials) {
+  public SftpStorage(SftpLocation location, SshCredentials credentials, Consumer<String> warnings) {
+    this.writer =
+        new SftpWriter(
+            () ->
+                warnings.accept(
+                    "warning: %s lacks or denies fsync@openssh.com, so a power loss there can damage the newest backup"
+                        .formatted(location.host())));
     this.location = location;
     this.connection = new SftpConnection(location, credentials);
   }
@@ -62,69 +63,9 @@ public final class SftpStorage implements Storage {
             "write",
             name,
             sftp -> {
-              replace(sftp, path(name), content);
+              writer.write(sftp, path(name), content);
               return true;
             });
-  }
-
-  private static void replace(SftpClient sftp, String file, byte[] content) throws IOException {
-    OpenSSHPosixRenameExtension rename = sftp.getExtension(OpenSSHPosixRenameExtension.class);
-    if (!rename.isSupported()) {
-      throw new SftpException(
-          SftpConstants.SSH_FX_OP_UNSUPPORTED,
-          "the server lacks the extension posix-rename@openssh.com");
-    }
-    String draft =
-        file
-            + "."
-            + ThreadLocalRandom.current().nextLong(Long.MAX_VALUE)
-            + DirectoryStorage.TEMPORARY;
-    try {
-      try (SftpClient.CloseableHandle handle = create(sftp, draft)) {
-        try (OutputStream out =
-            new SftpOutputStreamAsync(
-                (AbstractSftpClient) sftp, REQUEST_BYTES, draft, handle, false)) {
-          out.write(content);
-        }
-        fsync(sftp, handle);
-      }
-      rename.posixRename(draft, file);
-    } catch (SftpException e) {
-      try {
-        sftp.remove(draft);
-      } catch (IOException again) {
-        e.addSuppressed(again);
-      }
-      throw e;
-    }
-  }
-
-  private static SftpClient.CloseableHandle create(SftpClient sftp, String file)
-      throws IOException {
-    Set<OpenMode> modes = Set.of(OpenMode.Write, OpenMode.Create, OpenMode.Exclusive);
-    SftpClient.CloseableHandle handle = unlessAbsent(sftp, _ -> sftp.open(file, modes));
-    if (handle != null) {
-      return handle;
-    }
-    createParent(sftp, file);
-    return sftp.open(file, modes);
-  }
-
-  private static void createParent(SftpClient sftp, String path) throws IOException {
-    String directory = parentOf(path);
-    if (directory.isEmpty() || exists(sftp, directory)) {
-      return;
-    }
-    createParent(sftp, directory);
-    try {
-      sftp.mkdir(directory);
-      sftp.setStat(directory, new SftpClient.Attributes().perms(0700));
-    } catch (SftpException e) {
-      // Another writer was faster, or the server has no permissions.
-      if (!exists(sftp, directory)) {
-        throw e;
-      }
-    }
   }
 
   @Override
@@ -143,7 +84,7 @@ public final class SftpStorage implements Storage {
         .orElse(null);
   }
 
-  private static byte[] read(SftpClient sftp, String file, int offset, int length)
+  static byte[] read(SftpClient sftp, String file, int offset, int length)
       throws IOException {
     try (SftpClient.CloseableHandle handle = sftp.open(file, OpenMode.Read)) {
       byte[] content = new byte[Math.clamp(sftp.stat(handle).getSize() - offset, 0, length)];
@@ -298,17 +239,9 @@ public final class SftpStorage implements Storage {
             return false;
           }
           try (handle) {
-            fsync(sftp, handle);
-            return true;
+            return SftpWriter.fsync(sftp, handle);
           }
         });
-  }
-
-  private static void fsync(SftpClient sftp, SftpClient.Handle handle) throws IOException {
-    OpenSSHFsyncExtension extension = sftp.getExtension(OpenSSHFsyncExtension.class);
-    if (extension.isSupported()) {
-      extension.fsync(handle);
-    }
   }
 
   @Override
@@ -325,15 +258,11 @@ public final class SftpStorage implements Storage {
     return (location.directory() + "/" + name).replace("//", "/");
   }
 
-  private static String parentOf(String path) {
+  static String parentOf(String path) {
     return path.substring(0, Math.max(0, path.lastIndexOf('/')));
   }
 
-  private static boolean exists(SftpClient sftp, String path) throws IOException {
-    return unlessAbsent(sftp, _ -> sftp.stat(path)) != null;
-  }
-
-  private static <T> @Nullable T unlessAbsent(SftpClient sftp, SftpConnection.Request<T> request)
+  static <T> @Nullable T unlessAbsent(SftpClient sftp, SftpConnection.Request<T> request)
       throws IOException {
     try {
       return request.run(sftp);
@@ -358,6 +287,10 @@ public final class SftpStorage implements Storage {
         switch (Throwables.getRootCause(cause)) {
           case SftpException e when e.getStatus() == SftpConstants.SSH_FX_FAILURE ->
               "the server reports a failure, as it does when its disk or quota is full";
+          case SftpException e when e.getStatus() == SftpConstants.SSH_FX_PERMISSION_DENIED ->
+              verb.equals("write")
+                  ? "permission denied; the account must be able to create and rename files there, which it cannot at the top of a chroot or on a read-only server"
+                  : "permission denied";
           case UnresolvedAddressException _ -> "unknown host";
           case Throwable e -> Objects.requireNonNullElse(e.getMessage(), "the connection was lost");
         };

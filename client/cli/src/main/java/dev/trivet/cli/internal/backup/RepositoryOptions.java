@@ -1,5 +1,6 @@
 package dev.trivet.cli.internal.backup;
 
+import java.util.function.Consumer;
 import dev.trivet.backup.internal.sftp.SftpLocation;
 import dev.trivet.backup.internal.sftp.SftpStorage;
 import dev.trivet.backup.internal.sftp.SshCredentials;
@@ -75,11 +76,14 @@ public final class RepositoryOptions {
 
   @Mixin private final SshOptions ssh = new SshOptions();
 
+  /** A storage is created before the progress of its repository, but writes only afterwards. */
+  private volatile Consumer<String> notes = _ -> {};
+
   /** The caller closes it. */
   public Storage storage(S3KeyOptions accessKey) {
     String text = InputText.trim(location);
     if (SftpLocation.isUrl(text)) {
-      return new SftpStorage(SftpLocation.parse(text), ssh.credentials());
+      return new SftpStorage(SftpLocation.parse(text), ssh.credentials(), note -> notes.accept(note));
     }
     Matcher s3 = S3.matcher(text);
     if (s3.matches()) {
@@ -167,6 +171,7 @@ public final class RepositoryOptions {
   }
 
   public Repository.Options options(Progress progress) {
+    notes = progress::note;
     RateLimit limit = new RateLimit(Quantities.rate("--repo-bandwidth", bandwidth, progress::note));
     return new Repository.Options(
         keyFile == null ? null : passphrase(keyFile), limit, Durations.parse(lockWait), progress);

@@ -16,13 +16,13 @@ final class SshOptions {
   @Option(
       names = "--repo-ssh-key",
       paramLabel = "FILE",
-      description = "The private SSH key for an sftp:// repository.")
+      description = "The private SSH key for an sftp:// repository. FILE-cert.pub is its certificate.")
   private @Nullable Path key;
 
   @Option(
       names = "--repo-ssh-password-file",
       paramLabel = "FILE",
-      description = "That key's passphrase or, without a key, the user's password.")
+      description = "That key's passphrase or, if it has none, the user's password.")
   private @Nullable Path passwordFile;
 
   @Option(
@@ -39,13 +39,22 @@ final class SshOptions {
             read(
                 "--repo-known-hosts",
                 knownHosts == null && Files.exists(usual) ? usual : knownHosts),
-            read("--repo-ssh-key", key),
+            keyWithCertificate(),
             read("--repo-ssh-password-file", passwordFile));
     if (credentials.privateKey().isEmpty() && credentials.password().isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an sftp:// repository needs a key in --repo-ssh-key, or a password in --repo-ssh-password-file");
     }
     return credentials;
+  }
+
+  /** As for ssh, the certificate lies beside its key. */
+  private String keyWithCertificate() {
+    String text = read("--repo-ssh-key", key);
+    Path certificate = Path.of(key + "-cert.pub");
+    return key != null && Files.exists(certificate)
+        ? text + "\n" + read("the certificate", certificate)
+        : text;
   }
 
   private static String read(String option, @Nullable Path file) {
