@@ -1,17 +1,17 @@
 package dev.trivet.backup;
 
-import dev.trivet.launch.Main;
-import com.google.common.base.Splitter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Splitter;
 import dev.trivet.backup.internal.sftp.SftpLocation;
 import dev.trivet.backup.internal.sftp.SftpStorage;
 import dev.trivet.backup.internal.sftp.SshCredentials;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.launch.Main;
 import dev.trivet.mount.MountableMachine;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -263,7 +263,8 @@ final class HardenedSftpIT {
     assertWorks();
 
     String listed = Files.readString(server.file("known_hosts"));
-    Files.writeString(server.file("known_hosts"), listed + listed.replace("@cert-authority", "@revoked"));
+    Files.writeString(
+        server.file("known_hosts"), listed + listed.replace("@cert-authority", "@revoked"));
     assertFails("is revoked");
     server.trust("", "host");
     assertWorks();
@@ -364,7 +365,8 @@ final class HardenedSftpIT {
     }
     assertThat(server.home.resolve("repo/data/1/file")).hasBinaryContent(bytes(300_001));
     assertThat(
-            PosixFilePermissions.toString(Files.getPosixFilePermissions(server.home.resolve("repo"))))
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(server.home.resolve("repo"))))
         .isEqualTo("rwx------");
   }
 

@@ -90,7 +90,16 @@ final class HardenedSshServer implements AutoCloseable {
     Files.writeString(file("config"), config.replace("DIR", directory.toString()));
     ProcessBuilder builder =
         new ProcessBuilder(
-                "unshare", "-m", "sh", "-ec", "umask 22\n" + SETUP, "sh", sshd, "-De", "-f", file("config").toString())
+                "unshare",
+                "-m",
+                "sh",
+                "-ec",
+                "umask 22\n" + SETUP,
+                "sh",
+                sshd,
+                "-De",
+                "-f",
+                file("config").toString())
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(file("log").toFile());

@@ -87,6 +87,7 @@ final class SftpStorageIT {
   private Storage open(String knownHosts, String key, String passphrase) throws IOException {
     return new SftpStorage(
         SftpLocation.parse(server.url(directory + "/new/my repo")),
-        new SshCredentials(knownHosts, Files.readString(directory.resolve(key)), passphrase), _ -> {});
+        new SshCredentials(knownHosts, Files.readString(directory.resolve(key)), passphrase),
+        _ -> {});
   }
 }

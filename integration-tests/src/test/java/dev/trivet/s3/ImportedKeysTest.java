@@ -87,7 +87,8 @@ final class ImportedKeysTest {
             "S3_SECRET=real-secret-1\nS3_KEY=shop\n",
             "Key ID: GK0123456789abcdef01234567\nSecret key: (redacted)\n",
             "MINIO_ROOT_USER: shopadmin\nMINIO_ROOT_PASSWORD: ${MINIO_PASSWORD}\n")) {
-      shown += node.run(2, "access-key import app " + Files.writeString(directory.resolve("k"), text));
+      shown +=
+          node.run(2, "access-key import app " + Files.writeString(directory.resolve("k"), text));
     }
 
     assertThat(shown).doesNotContain("real-secret-1");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.foreign.TestCertificates;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,6 +122,47 @@ final class WebhookCommandsTest {
       assertThat(keysAt("/new")).containsExactly("after");
       assertThat(keysAt("/old")).doesNotContain("after");
     }
+  }
+
+  @Test
+  void aPrivateCaIsTrustedOnlyByItsWebhook(@TempDir Path files) throws Exception {
+    TestCertificates ca = new TestCertificates(files, "ca").sign("receiver");
+    TestCertificates other = new TestCertificates(files, "other");
+    ca.openssl(List.of("x509", "-in", "ca.pem", "-outform", "der", "-out", "ca.der"));
+    String pem = Files.readString(ca.authority());
+    Path bundle =
+        Files.writeString(
+            files.resolve("bundle"),
+            ("\uFEFF" + Files.readString(other.authority()) + Files.readString(ca.key("ca")) + pem)
+                .replace("\n", "\r\n"));
+    Path cut = Files.writeString(files.resolve("cut"), pem.substring(0, 300));
+
+    try (WebhookReceiver secure =
+        new WebhookReceiver(ca.certificate("receiver"), ca.key("receiver"))) {
+      node.run(
+          0, "webhook set private " + secure.url("/a") + " --delay 1h --receiver-ca " + bundle);
+      node.run(0, "webhook set public " + secure.url("/b") + " --delay 1h");
+      node.run(0, "webhook set private --delay 2h");
+      node.run(2, "webhook set private --receiver-ca " + cut);
+      node.run(2, "webhook set private --receiver-ca " + ca.key("ca"));
+      node.run(2, "webhook set plain " + receiver.url("/") + " --receiver-ca " + bundle);
+
+      node.run(0, "webhook test private");
+      assertThat(node.run(7, "webhook test public")).contains("--receiver-ca");
+      assertThat(node.run(0, "webhook ls")).containsOnlyOnce("private CA");
+      assertThat(node.run(0, "webhook ls -o json")).doesNotContain("PRIVATE KEY");
+      node.run(0, "webhook set private --receiver-ca " + other.authority());
+      node.run(7, "webhook test private");
+      node.run(0, "webhook set private --receiver-ca " + files.resolve("ca.der"));
+      node.run(0, "webhook test private");
+      node.run(0, "webhook set private --no-receiver-ca");
+      node.run(7, "webhook test private");
+
+      assertThat(secure.at("/a")).hasSize(2);
+      assertThat(secure.at("/b")).isEmpty();
+    }
+    node.run(0, "webhook rm private");
+    node.run(0, "webhook rm public");
   }
 
   private List<String> keysAt(String target) {

@@ -39,6 +39,7 @@ final class ClusterRecoveryTest {
   private @Nullable InProcessCluster cluster;
   private Path data = Path.of("");
   private long session;
+  private long lostVersion;
 
   @BeforeEach
   void writeAndStop() throws Exception {
@@ -48,6 +49,7 @@ final class ClusterRecoveryTest {
     samples().putBlob("kept");
     session = samples().putFile("data");
     var _ = keys().put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("last-key")).build());
+    lostVersion = samples().putVersion("later");
     cluster().stop("n1");
   }
 
@@ -80,7 +82,7 @@ final class ClusterRecoveryTest {
   }
 
   @Test
-  void aDamagedLogIsKeptUpToTheDamage() throws Exception {
+  void aDamagedLogIsKeptUpToTheDamageAndLostVersionsAreNotIssuedAgain() throws Exception {
     Folders.deleteTree(data.resolve(DataParts.STORE));
     try (Stream<Path> files = Files.list(RaftFiles.logs(data).getFirst())) {
       Path segment =
@@ -96,6 +98,7 @@ final class ClusterRecoveryTest {
     assertThat(report.getWarningsList()).anyMatch(text -> text.contains("the log cannot be read"));
     assertThat(report.getRevision()).isOne();
     assertServes();
+    assertThat(samples().putVersion("new")).isGreaterThan(lostVersion);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CreateBucketRequest;
@@ -79,6 +80,15 @@ final class StoredSamples {
               call.halfClose();
               return call.read() != null;
             });
+  }
+
+  /** Stores a blob, and returns its version. */
+  long putVersion(String key) {
+    putBlob(key);
+    var parts =
+        BlobsGrpc.newBlockingStub(channel)
+            .getBlob(GetBlobRequest.newBuilder().setBucket(BUCKET).setKey(key).build());
+    return Lists.newArrayList(parts).getFirst().getManifest().getVersion();
   }
 
   boolean hasBlob(String key) throws IOException {

@@ -133,6 +133,36 @@ final class BackupRestoreTest {
   }
 
   @Test
+  void newVersionsRiseAboveTheBackupsEvenIfTheClockIsBehind() {
+    source.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_5).toBuilder());
+    fresh.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_5).toBuilder());
+    source.millis += ObjectMachine.DAY;
+    MemoryBackup first = source.read(MemoryBackup::new);
+    restore(source, first, first.begin(Section.Kind.BUCKET, BUCKET, "copy"));
+    MemoryBackup second = source.read(MemoryBackup::new);
+    long lost =
+        source.accept(ObjectMachine.put("a", source.inline("x"))).getManifest().getVersion();
+
+    restore(fresh, second, second.begin(Section.Kind.BUCKET, BUCKET, BUCKET));
+
+    assertThat(lost).isGreaterThan(source.millis);
+    assertThat(fresh.read(Counter.OBJECT_VERSION::in)).isGreaterThan(lost + 1_000_000);
+  }
+
+  @Test
+  void raisingTheRevisionNeedsLevelEight() {
+    Command.Builder promote = Command.newBuilder();
+    promote.getStandbyBuilder().getPromoteBuilder().setRevisionBump(1);
+    Command.Builder backup = Command.newBuilder();
+    backup.getRestoreStepBuilder().getFinishBuilder().setRevisionBump(1);
+    Command.Builder snapshot = Command.newBuilder();
+    snapshot.getRestoreBuilder().getEndBuilder().setRevisionBump(1);
+
+    assertThat(List.of(promote, backup, snapshot))
+        .allMatch(command -> FeatureLevel.requiredBy(command.build()) == FeatureLevel.VERSION_0_5);
+  }
+
+  @Test
   void aClusterWithAuthenticationKeepsItsUsersAndGainsThoseOfTheBackup() {
     source.accept(addUser("root", 1));
     source.accept(addUser("app", 1));

@@ -17,6 +17,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.AddExtent;
 import dev.trivet.proto.backup.BackupSummary;
@@ -98,6 +99,12 @@ public final class RestoreTransfer {
   }
 
   public RestoreReport run() {
+    return run(0);
+  }
+
+  /** A restore of everything also raises the revision by this much, and compacts the history. */
+  @Internal
+  public RestoreReport run(long revisionBump) {
     RestoreReport.Builder report = RestoreReport.newBuilder().setBackupId(backup.getId());
     try (Spool spool = new Spool();
         ContentReader reader = repository.reader()) {
@@ -113,7 +120,10 @@ public final class RestoreTransfer {
         // Before the last step, which may turn authentication on.
         report.setUnusableAccessKeys(calls.countUnusableAccessKeys());
       }
-      SnapshotEnd end = isEverything() ? index.end() : SnapshotEnd.getDefaultInstance();
+      SnapshotEnd end =
+          isEverything()
+              ? index.end().toBuilder().setRevisionBump(revisionBump).build()
+              : SnapshotEnd.getDefaultInstance();
       var _ = calls.restore(RestoreStep.newBuilder().setJob(job.getId()).setFinish(end));
     }
     for (SavedSection saved : sections) {

@@ -5,6 +5,7 @@ import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.RestoreRequest;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
@@ -108,6 +109,13 @@ public final class Snapshots {
    * @throws IOException if the file cannot be read
    */
   public SnapshotFile.About restore(Path file, LongConsumer progress) throws IOException {
+    return restore(file, 0, progress);
+  }
+
+  /** The same, but also raises the revision by {@code revisionBump} and compacts the history. */
+  @Internal
+  public SnapshotFile.About restore(Path file, long revisionBump, LongConsumer progress)
+      throws IOException {
     SnapshotFile.About verified = SnapshotFile.verify(file);
     Attempts calls = new Attempts(clientContext, PART_LIMIT);
     long[] rows = new long[1];
@@ -115,12 +123,14 @@ public final class Snapshots {
         SnapshotFile.read(
             file,
             part -> {
+              RestoreRequest.Builder request = RestoreRequest.newBuilder().setPart(part);
+              if (part.hasEnd()) {
+                request.getPartBuilder().getEndBuilder().setRevisionBump(revisionBump);
+              }
               // Parts are idempotent, so they may be retried.
               var unused =
                   Blocking.on(
-                      calls.startRepeatableWrite(
-                          AdminGrpc.getRestoreMethod(),
-                          RestoreRequest.newBuilder().setPart(part).build()));
+                      calls.startRepeatableWrite(AdminGrpc.getRestoreMethod(), request.build()));
               rows[0] += part.getRows().getRowsCount();
               progress.accept(rows[0]);
             });

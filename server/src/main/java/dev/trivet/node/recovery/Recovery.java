@@ -12,19 +12,18 @@ import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.node.bootstrap.InitialMember.Addresses;
 import dev.trivet.node.generation.GenerationFile;
 import dev.trivet.peer.Member;
-import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.recovery.GenerationRecord;
 import dev.trivet.proto.recovery.RecoveryReport;
 import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.replicate.recovery.OfflineLog;
 import dev.trivet.state.StateMachine;
+import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.journals.Journals;
-import dev.trivet.state.keys.KeyCommands;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.SessionCommands;
@@ -313,12 +312,11 @@ public final class Recovery implements AutoCloseable {
     if (revisionBump > 0 && StandbyState.isActive(rows)) {
       report.addWarnings("the revision was not raised, because a standby keeps that of its backup");
     } else if (revisionBump > 0) {
-      long revision = Math.addExact(Counter.readableRevision(rows), revisionBump);
-      context.set(Counter.REVISION, revision);
-      var _ =
-          KeyCommands.compact(
-              context, CompactionRequest.newBuilder().setRevision(revision).build());
+      LostNumbers.skipRevisions(context, revisionBump);
     }
+    // No other member applies this entry, so it needs no feature level and may read the clock.
+    LostNumbers.skipObjectNumbers(
+        context, context.get(Counter.OBJECT_VERSION), System.currentTimeMillis());
     report
         .setEndedSessions(sessions.size())
         .setLastWriteMillis(context.timeMillis())

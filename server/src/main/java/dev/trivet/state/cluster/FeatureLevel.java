@@ -62,6 +62,12 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.getStandby().getPromote().getRevisionBump() != 0
+        || command.getRestoreStep().getFinish().getRevisionBump() != 0
+        || command.getRestore().getEnd().getRevisionBump() != 0
+        || command.getWebhook().getSet().getSettings().hasCaCertificates()) {
+      return VERSION_0_5;
+    }
     if (command.getObject().hasTransfer()
         || !command.getCreateAccessKey().getEncryptedSecret().isEmpty()) {
       return LARGE_DATA;

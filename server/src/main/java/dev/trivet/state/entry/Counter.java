@@ -13,7 +13,7 @@ public enum Counter {
   REVISION("revision", 1),
   /** Revisions below this one are gone. */
   COMPACTED_REVISION("compacted", 0),
-  /** The last assigned object version. */
+  /** The last number given to an object version, an upload or an event. */
   OBJECT_VERSION("object-version", 0),
   /** The last assigned webhook id. From feature level 7 on. */
   WEBHOOK_ID("webhook-id", 0),

@@ -10,6 +10,7 @@ import dev.trivet.proto.snapshot.SnapshotPart;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
 import dev.trivet.state.auth.RestoredUsers;
+import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -112,6 +113,7 @@ public final class RestoreCommands {
     context.set(Counter.REVISION, end.getRevision());
     context.set(Counter.COMPACTED_REVISION, end.getCompactedRevision());
     RestoredUsers.end(context, end);
-    context.tell(new Change.Restored(end.getRevision()));
+    LostNumbers.skipRevisions(context, end.getRevisionBump());
+    context.tell(new Change.Restored(context.get(Counter.REVISION)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.cli.admin;
 
+import dev.trivet.cli.internal.backup.RevisionBump;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.SnapshotFile;
@@ -92,13 +93,14 @@ public final class SnapshotCommand {
   int restore(
       @Mixin Connection connection,
       @Mixin Output output,
-      @Parameters(paramLabel = FILE, description = "The snapshot file.") Path file)
+      @Parameters(paramLabel = FILE, description = "The snapshot file.") Path file,
+      @Mixin RevisionBump bump)
       throws IOException {
     try (TrivetClient client = connection.connect()) {
       print(
           output,
           "restored",
-          client.snapshots().restore(file, every(REPORT_ROWS, "rows restored")));
+          client.snapshots().restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
       return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file, e);

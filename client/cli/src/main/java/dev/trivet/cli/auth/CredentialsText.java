@@ -42,7 +42,8 @@ final class CredentialsText {
   private static final Pattern AFTER_QUOTE = Pattern.compile("[,;]?\\s*(\\\\|\\s[#;].*)?");
 
   /** A name and its value. Base64 ends with '=', and is none. */
-  private static final Pattern LABELLED = Pattern.compile("[\\w .-]+(=[^=].*|:\\s.*)|.*#\\s.*|.*\\s#.*");
+  private static final Pattern LABELLED =
+      Pattern.compile("[\\w .-]+(=[^=].*|:\\s.*)|.*#\\s.*|.*\\s#.*");
 
   private final KeyFields fields = new KeyFields();
   private int sections;
@@ -180,8 +181,11 @@ final class CredentialsText {
       for (char separator : ",;\t|".toCharArray()) {
         List<String> titles = cells(lines.get(top), separator);
         if (titles.size() > 1
-            && titles.stream().anyMatch(title -> title.matches("[\\w .-]+") && KeyFields.namesSecret(title))) {
-          lines.subList(top + 1, lines.size()).forEach(row -> addRow(titles, cells(row, separator)));
+            && titles.stream()
+                .anyMatch(title -> title.matches("[\\w .-]+") && KeyFields.namesSecret(title))) {
+          lines
+              .subList(top + 1, lines.size())
+              .forEach(row -> addRow(titles, cells(row, separator)));
           // The titles alone must not be taken for a key.
           titles.forEach(title -> fields.add(0, title, literal("")));
           return;

@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 final class KeyFields {
   // These match a name in lower case and without punctuation.
   private static final Pattern ID =
-      Pattern.compile("(.*?)accesskey(?:id)?|(minioroot(?=user)|(?:s3|aws|)(?=keyid))(?:user|keyid)");
+      Pattern.compile(
+          "(.*?)accesskey(?:id)?|(minioroot(?=user)|(?:s3|aws|)(?=keyid))(?:user|keyid)");
   private static final Pattern SECRET =
       Pattern.compile("(.*?)(?:secret(?:access)?key|accesskeysecret)|(minioroot)password");
   private static final Pattern TOKEN = Pattern.compile(".*se(ssion|curity)token");
@@ -100,7 +101,8 @@ final class KeyFields {
 
   /** An error that also says which input would be understood. */
   static TrivetException incomplete(String problem) {
-    return invalid(problem + "; give the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...");
+    return invalid(
+        problem + "; give the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...");
   }
 
   /** The problem must quote nothing of the input. */

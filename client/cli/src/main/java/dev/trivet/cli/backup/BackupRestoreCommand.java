@@ -7,6 +7,7 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.RevisionBump;
 import dev.trivet.cli.internal.backup.TerminalProgress;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
@@ -64,6 +65,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private boolean isCancel;
 
   @Mixin private final PathOptions files = new PathOptions();
+  @Mixin private final RevisionBump bump = new RevisionBump();
 
   @Override
   public Integer call() {
@@ -74,6 +76,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
           isCancel
               ? "a restore of paths reserves nothing, so there is nothing to --cancel"
               : "--path needs --volume; for single blobs, restore their bucket with --as and copy them");
+    }
+    if (bump.count() != 0 && !target.equals(RestoreTransfer.Target.EVERYTHING)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--bump-revision is for a restore of everything; a volume or bucket has no keys");
     }
     if (files.directory() != null && newName != null) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --as or --to, not both");
@@ -113,7 +119,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       if (backup.getLostExtents() > 0 && target.equals(RestoreTransfer.Target.EVERYTHING)) {
         repository.progress().note("warning: " + LostData.describe(backup));
       }
-      return transfer.run();
+      return transfer.run(bump.count());
     } catch (TrivetException e) {
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
         throw e;

@@ -1,6 +1,5 @@
 package dev.trivet.api.internal.webhooks;
 
-import com.google.common.base.Ascii;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -43,7 +42,7 @@ final class AlertMessages {
   private static String text(ClusterStatusResponse status) {
     Verdict verdict = status.getVerdict();
     String lines = verdict.getSummary() + "\n" + String.join("\n", verdict.getDetailsList());
-    return Ascii.truncate(lines.strip(), MAX_TEXT_CHARS, "...")
+    return shortened(lines.strip())
         + "\nSent by "
         + status.getAnsweringMember()
         + " of cluster "
@@ -51,8 +50,18 @@ final class AlertMessages {
         + ".";
   }
 
+  private static String shortened(String text) {
+    if (text.length() <= MAX_TEXT_CHARS) {
+      return text;
+    }
+    boolean splitsPair = Character.isLowSurrogate(text.charAt(MAX_TEXT_CHARS));
+    return text.substring(0, MAX_TEXT_CHARS - (splitsPair ? 1 : 0)) + "...";
+  }
+
+  /** HTTP has a header Priority too, which proxies replace. ntfy reads X-Priority first. */
   private static Payload ntfy(String title, Change change, ClusterStatusResponse status) {
-    String priority = status.getVerdict().getLevel() == Verdict.Level.CRITICAL ? "urgent" : "high";
+    String raised = status.getVerdict().getLevel() == Verdict.Level.CRITICAL ? "urgent" : "high";
+    String priority = change == Change.WORSE ? raised : "default";
     return new Payload(
         Map.of(
             "Content-Type",
@@ -60,7 +69,9 @@ final class AlertMessages {
             "Title",
             title,
             "Priority",
-            change == Change.WORSE ? priority : "default"),
+            priority,
+            "X-Priority",
+            priority),
         text(status));
   }
 
@@ -69,6 +80,9 @@ final class AlertMessages {
     JsonObject json = new JsonObject();
     json.addProperty("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"));
     json.addProperty("mrkdwn", false);
+    // Slack would fetch the URLs that a finding names.
+    json.addProperty("unfurl_links", false);
+    json.addProperty("unfurl_media", false);
     return Payload.of(json);
   }
 

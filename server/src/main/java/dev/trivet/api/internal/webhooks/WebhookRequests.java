@@ -64,11 +64,17 @@ final class WebhookRequests {
     require(
         kept.hasQueueLimit() || !(given.hasQueueLimit() || given.hasBucketPrefix()),
         "only the type events has a queue limit and a bucket prefix");
+    if (!given.getCaCertificates().isEmpty()) {
+      require(origin.startsWith("https://"), "a CA needs a URL that begins with https://");
+    }
+    if (!all.getCaCertificates().isEmpty() && origin.startsWith("https://")) {
+      kept.setCaCertificates(ReceiverTrust.certificatesIn(all.getCaCertificates()));
+    }
     return kept.setType(all.getType()).build();
   }
 
   private static WebhookType typeAt(String origin) {
-    if (origin.endsWith("://hooks.slack.com")) {
+    if (origin.endsWith("://hooks.slack.com") || origin.endsWith("://hooks.slack-gov.com")) {
       return WebhookType.SLACK;
     }
     return origin.contains("://ntfy.") ? WebhookType.NTFY : WebhookType.JSON;

@@ -135,7 +135,7 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
           case EVENTS -> EventMessages.test(status.getClockMillis());
           default -> AlertMessages.of(webhook, AlertMessages.Change.TEST, status);
         };
-    String error = node.sender().send(webhook.getConfig(), payload);
+    String error = node.sender().sendNow(webhook.getConfig(), payload);
     if (!error.isEmpty()) {
       throw ErrorCode.WEBHOOK_FAILED.exception(
           "%s failed to call webhook %s: %s"

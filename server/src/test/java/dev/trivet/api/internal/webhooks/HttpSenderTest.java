@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.base.Ticker;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -20,11 +21,14 @@ import java.net.Socket;
 import java.net.URL;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class HttpSenderTest {
@@ -149,6 +153,77 @@ final class HttpSenderTest {
     assertThat(ntfy.body().getBytes(UTF_8)).startsWith(text.getBytes(UTF_8)).hasSizeLessThan(4_096);
     assertThat(ntfy.headers().getFirst("Title")).isEqualTo("Trivet (ops): CRITICAL");
     assertThat(ntfy.headers().getFirst("Priority")).isEqualTo("urgent");
+    assertThat(ntfy.headers().getFirst("X-Priority")).isEqualTo("urgent");
+    assertThat(receiver.at("/SLACK").getFirst().field("unfurl_links")).isEqualTo("false");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "a"})
+  void aLongVerdictIsCutBetweenCharacters(String start) {
+    ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder();
+    status.getVerdictBuilder().setSummary(start + "🦊".repeat(2_000));
+    WebhookRecord.Builder webhook = WebhookRecord.newBuilder();
+    webhook.getConfigBuilder().getSettingsBuilder().setType(WebhookType.NTFY);
+
+    Payload payload = AlertMessages.of(webhook.build(), AlertMessages.Change.WORSE, status.build());
+
+    assertThat(payload.body()).contains("🦊...");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SLACK | 410 | channel_is_archived | HTTP 410 (channel_is_archived)",
+        "SLACK | 200 | {\"ok\":false,\"error\":\"hush\"} | Slack rejected",
+        "SLACK | 404 | /hush was not found | HTTP 404",
+        "NTFY | 404 | {\"code\":40401,\"error\":\"hush\"} | must end with a topic",
+        "NTFY | 429 | {\"code\":42908,\"http\":429} | daily limit",
+        "JSON | 400 | hush_hush | HTTP 400"
+      })
+  void anErrorShowsTheServicesCodeAndNothingElseOfTheResponse(
+      WebhookType type, int status, String body, String error) throws Exception {
+    WebhookConfig.Builder config = config(receiver.url("/hush"), "").toBuilder();
+    config.getSettingsBuilder().setType(type);
+    receiver.respondWith(status, Map.of(), body);
+
+    assertThat(sender.send(config.build(), TEXT)).contains(error).doesNotContain("hush");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"429 | 90 | 90", "503 | 86400 | 300", "429 | Fri, 31 Dec 9999 23:59:59 GMT | 300"})
+  void aReceiverGetsNoRequestUntilItsRetryAfterIsOver(int status, String header, int seconds)
+      throws Exception {
+    AtomicLong nanos = new AtomicLong();
+    Ticker ticker =
+        new Ticker() {
+          @Override
+          public long read() {
+            return nanos.get();
+          }
+        };
+    HttpSender waiting = new HttpSender(cipher, Duration.ofMinutes(1), ticker);
+    WebhookConfig busy = config(receiver.url("/busy"), "");
+    WebhookConfig tested = config(receiver.url("/tested"), "");
+    receiver.respondWith(status, Map.of("Retry-After", header), "");
+    String error = waiting.send(busy, TEXT);
+    assertThat(waiting.send(tested, TEXT)).isEqualTo(error).contains("HTTP " + status);
+    receiver.respondWith(200, Map.of(), "ok");
+
+    nanos.set(Duration.ofSeconds(seconds).toNanos() - 1);
+    assertThat(waiting.send(busy, TEXT)).isEqualTo(error);
+    assertThat(receiver.at("/busy")).isEmpty();
+    assertThat(waiting.sendNow(tested, TEXT) + waiting.send(tested, TEXT)).isEmpty();
+    nanos.incrementAndGet();
+    assertThat(waiting.send(busy, TEXT)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "0", "-5", "soon", "Sun, 06 Nov 1994 08:49:37 GMT"})
+  void aRetryAfterThatIsOverOrMalformedCausesNoWait(String header) {
+    assertThat(new Response(429, "", header).requestedWait(Instant.now())).isZero();
   }
 
   private WebhookConfig config(String url, String token) {

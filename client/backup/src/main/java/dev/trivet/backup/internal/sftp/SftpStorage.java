@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Files on an SFTP server, laid out as in a {@link DirectoryStorage}. Replacing a file needs
- * OpenSSH's extension for atomic renames. Files are synced if the server has the extension for that.
+ * OpenSSH's extension for atomic renames. Files are synced if the server has the extension for
+ * that.
  */
 public final class SftpStorage implements Storage {
   /** Every server accepts requests of this size. The streams keep many in flight. */
@@ -84,8 +85,7 @@ public final class SftpStorage implements Storage {
         .orElse(null);
   }
 
-  static byte[] read(SftpClient sftp, String file, int offset, int length)
-      throws IOException {
+  static byte[] read(SftpClient sftp, String file, int offset, int length) throws IOException {
     try (SftpClient.CloseableHandle handle = sftp.open(file, OpenMode.Read)) {
       byte[] content = new byte[Math.clamp(sftp.stat(handle).getSize() - offset, 0, length)];
       try (InputStream in =

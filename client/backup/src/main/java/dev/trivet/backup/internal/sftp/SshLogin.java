@@ -146,8 +146,7 @@ final class SshLogin implements AutoCloseable {
 
   private static boolean isReset(IOException failure) {
     Throwable cause = Throwables.getRootCause(failure);
-    return
-        cause instanceof IOException
+    return cause instanceof IOException
         && String.valueOf(cause.getMessage()).matches("Connection reset.*|Broken pipe");
   }
 

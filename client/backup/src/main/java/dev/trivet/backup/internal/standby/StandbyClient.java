@@ -34,10 +34,9 @@ public final class StandbyClient {
   }
 
   /** Waits for an update that the standby has completely received, and gives up any other. */
-  public StandbyStatus promote(boolean allowEmpty) {
+  public StandbyStatus promote(Promotion promotion) {
     var _ = awaitEndOf(Set.of(Phase.COMPARING, Phase.MERGING));
-    return BackupCalls.retrying(
-        () -> stub().promote(Promotion.newBuilder().setAllowEmpty(allowEmpty).build()));
+    return BackupCalls.retrying(() -> stub().promote(promotion));
   }
 
   StandbyResult send(StandbyStep.Builder step) {

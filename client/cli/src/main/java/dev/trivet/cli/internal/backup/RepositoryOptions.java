@@ -1,6 +1,5 @@
 package dev.trivet.cli.internal.backup;
 
-import java.util.function.Consumer;
 import dev.trivet.backup.internal.sftp.SftpLocation;
 import dev.trivet.backup.internal.sftp.SftpStorage;
 import dev.trivet.backup.internal.sftp.SshCredentials;
@@ -29,6 +28,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +83,8 @@ public final class RepositoryOptions {
   public Storage storage(S3KeyOptions accessKey) {
     String text = InputText.trim(location);
     if (SftpLocation.isUrl(text)) {
-      return new SftpStorage(SftpLocation.parse(text), ssh.credentials(), note -> notes.accept(note));
+      return new SftpStorage(
+          SftpLocation.parse(text), ssh.credentials(), note -> notes.accept(note));
     }
     Matcher s3 = S3.matcher(text);
     if (s3.matches()) {

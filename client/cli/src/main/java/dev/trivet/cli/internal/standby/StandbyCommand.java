@@ -1,6 +1,7 @@
 package dev.trivet.cli.internal.standby;
 
 import dev.trivet.backup.internal.standby.StandbyClient;
+import dev.trivet.cli.internal.backup.RevisionBump;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
@@ -8,6 +9,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.standby.internal.FollowerReport;
+import dev.trivet.proto.standby.internal.Promotion;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.proto.standby.internal.StandbyStatus.Phase;
 import java.time.Duration;
@@ -51,7 +53,7 @@ public final class StandbyCommand {
       footer = {
         "It copies no data and needs no repository. It does not stop the primary cluster.",
         "-o value prints the ID of the backup that the cluster holds.",
-        "Example: trivet standby promote"
+        "Example: trivet standby promote --bump-revision 1000000000"
       })
   int promote(
       @Mixin Connection connection,
@@ -59,13 +61,16 @@ public final class StandbyCommand {
       @Option(
               names = "--allow-empty",
               description = "Promote it even if it has not finished its first backup.")
-          boolean allowEmpty) {
+          boolean allowEmpty,
+      @Mixin RevisionBump bump) {
+    Promotion promotion =
+        Promotion.newBuilder().setAllowEmpty(allowEmpty).setRevisionBump(bump.count()).build();
     try (TrivetClient client = connection.connect()) {
       Phase phase = require(client).getPhase();
       if (phase == Phase.COMPARING || phase == Phase.MERGING) {
         output.hint("waiting until the standby has applied the backup that it has received");
       }
-      StandbyStatus status = new StandbyClient(client).promote(allowEmpty);
+      StandbyStatus status = new StandbyClient(client).promote(promotion);
       output.show(
           () -> status,
           () -> List.of(status.getBackupId()),

@@ -7,16 +7,22 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.pem.PemFiles;
 import dev.trivet.proto.webhooks.SetWebhookRequest;
 import dev.trivet.proto.webhooks.Webhook;
 import dev.trivet.proto.webhooks.WebhookSettings;
 import dev.trivet.proto.webhooks.WebhookType;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,6 +43,9 @@ final class WebhookSetCommand implements Callable<Integer> {
   private static final int MAX_INPUT_BYTES = 16 << 10;
 
   private static final Duration PLAUSIBLE_PERIOD = Duration.ofSeconds(10);
+
+  private static final Pattern CERTIFICATE = Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*");
+  private static final String END_OF_CERTIFICATE = "-----END CERTIFICATE-----\n";
 
   enum Type {
     json,
@@ -77,6 +86,16 @@ final class WebhookSetCommand implements Callable<Integer> {
   private @Nullable String tokenFile;
 
   @Option(
+      names = "--receiver-ca",
+      paramLabel = "FILE",
+      description =
+          "Certificates of private CAs, which this webhook trusts besides the public ones.")
+  private @Nullable Path caFile;
+
+  @Option(names = "--no-receiver-ca", description = "Trust only the public CAs again.")
+  private boolean removesCa;
+
+  @Option(
       names = "--delay",
       paramLabel = "DURATION",
       description = "How long a finding must last before an alert (default: 1m).")
@@ -114,6 +133,10 @@ final class WebhookSetCommand implements Callable<Integer> {
     }
     try (TrivetClient client = connection.connect()) {
       Webhook webhook = client.webhooks().set(request.build());
+      if (caFile != null && !webhook.getSettings().hasCaCertificates()) {
+        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
+            "the webhook was set without its CA, which needs a node of version 0.5.0 or later");
+      }
       output.show(
           () -> webhook,
           () -> List.of(webhook.getName()),
@@ -147,7 +170,44 @@ final class WebhookSetCommand implements Callable<Integer> {
     if (bucketPrefix != null) {
       settings.setBucketPrefix(bucketPrefix.strip());
     }
+    if (caFile != null && removesCa) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "give --receiver-ca or --no-receiver-ca, not both");
+    }
+    if (caFile != null || removesCa) {
+      settings.setCaCertificates(caFile == null ? "" : certificates(caFile));
+    }
     return settings.build();
+  }
+
+  /** Reads PEM or DER, and leaves out a private key in the same file. */
+  private static String certificates(Path file) {
+    try {
+      byte[] bytes = InputText.bytesOf(file);
+      String pem =
+          CERTIFICATE
+              .matcher(new String(bytes, InputText.charsetOf(bytes)))
+              .results()
+              .map(block -> block.group() + END_OF_CERTIFICATE)
+              .collect(Collectors.joining());
+      if (!pem.isEmpty()) {
+        return pem;
+      }
+      StringBuilder converted = new StringBuilder();
+      for (X509Certificate certificate : PemFiles.certificates(file)) {
+        converted.append(
+            "-----BEGIN CERTIFICATE-----\n%s\n%s"
+                .formatted(
+                    Base64.getEncoder().encodeToString(certificate.getEncoded()),
+                    END_OF_CERTIFICATE));
+      }
+      return converted.toString();
+    } catch (CertificateEncodingException e) {
+      throw PemFiles.bad(file, "a certificate is damaged", e);
+    } catch (IOException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot read --receiver-ca " + file + ": " + FileErrors.reason(e), e);
+    }
   }
 
   private long millis(String option, String text) {

@@ -113,7 +113,7 @@ public final class WebhooksCommand {
           webhook.getName(),
           typeOf(webhook),
           webhook.getOrigin().isEmpty() ? "-" : webhook.getOrigin(),
-          details(webhook),
+          details(webhook) + (webhook.getSettings().hasCaCertificates() ? ", private CA" : ""),
           webhook.getError().isEmpty()
               ? "-"
               : "since "

@@ -221,6 +221,14 @@ function edit(section, old) {
         autocomplete: "new-password",
         hint: "Only if the receiver needs one.",
       },
+      {
+        name: "caCertificates",
+        label: "Private CA",
+        type: "textarea",
+        rows: 2,
+        value: old?.settings.caCertificates,
+        hint: "Its certificate in PEM form, if no public CA has signed the receiver's.",
+      },
       ...section.fields(old?.settings ?? {}),
     ],
     action: "Save",
@@ -240,7 +248,7 @@ function edit(section, old) {
       await call("Webhooks/Set", {
         name,
         target: url ? { url, token: values.token } : undefined,
-        settings: section.parse(values),
+        settings: { ...section.parse(values), caCertificates: values.caCertificates.trim() },
       });
       return `Saved ${name}.`;
     },

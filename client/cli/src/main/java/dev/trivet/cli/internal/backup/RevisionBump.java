@@ -1,0 +1,27 @@
+package dev.trivet.cli.internal.backup;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.settings.OfOneCommand;
+import picocli.CommandLine.Option;
+
+/** The option of the commands that continue from an earlier state of the keys. */
+public final class RevisionBump implements OfOneCommand {
+  private static final long MAX_COUNT = 1_000_000_000_000L;
+
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "COUNT",
+      description =
+          "Raise the revision of the keys by this much and compact their history, so that no"
+              + " revision or fencing token is used twice.")
+  private long count;
+
+  /** 0 if the option is absent. Throws INVALID_ARGUMENT if it is out of range. */
+  public long count() {
+    if (count < 0 || count > MAX_COUNT) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--bump-revision is %d; it must be 0 to %d".formatted(count, MAX_COUNT));
+    }
+    return count;
+  }
+}
