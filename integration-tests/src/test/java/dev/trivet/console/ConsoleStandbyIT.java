@@ -71,7 +71,8 @@ final class ConsoleStandbyIT {
     user.confirm("promote", "Promote");
     user.sees("Former standby");
     assertThat(user.texts("main").getFirst()).doesNotContain("read-only standby");
-    var _ = client.keys().put("key", "accepted");
+    assertThat(client.keys().put("key", "accepted").getHeader().getRevision())
+        .isGreaterThan(1_000_000_000);
   }
 
   private static void checkBackups(ConsoleUser user, BackupsGrpc.BackupsBlockingStub backups)

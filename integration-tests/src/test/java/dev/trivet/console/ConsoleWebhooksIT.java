@@ -57,6 +57,10 @@ final class ConsoleWebhooksIT {
     user.sees("The URL must have the form");
     user.checksLayout("webhook-form");
     user.fill("URL", receiver.url("/broken"));
+    user.fill("Private CA", "text");
+    user.click("Save");
+    user.sees("A CA needs a URL that begins with https://");
+    user.fill("Private CA", "");
     user.submit("Save");
     user.click("Test ops");
     user.click("Send");

@@ -76,17 +76,23 @@ final class ReceiverTrust {
     return found;
   }
 
+  /** Trusts these certificates and the runtime's CAs. */
+  static X509TrustManager withPublicCas(String certificates)
+      throws GeneralSecurityException, IOException {
+    List<Certificate> trusted = parse(certificates);
+    trusted.addAll(List.of(trustManager(null).getAcceptedIssuers()));
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (int i = 0; i < trusted.size(); i++) {
+      store.setCertificateEntry(Integer.toString(i), trusted.get(i));
+    }
+    return trustManager(store);
+  }
+
   private static SSLSocketFactory newFactory(String certificates) {
     try {
-      List<Certificate> trusted = parse(certificates);
-      trusted.addAll(List.of(trustManager(null).getAcceptedIssuers()));
-      KeyStore store = KeyStore.getInstance("PKCS12");
-      store.load(null, null);
-      for (int i = 0; i < trusted.size(); i++) {
-        store.setCertificateEntry(Integer.toString(i), trusted.get(i));
-      }
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new X509TrustManager[] {trustManager(store)}, null);
+      context.init(null, new X509TrustManager[] {withPublicCas(certificates)}, null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalStateException("stored CA certificates cannot be used", e);

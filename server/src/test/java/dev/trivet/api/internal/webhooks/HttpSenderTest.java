@@ -1,5 +1,16 @@
 package dev.trivet.api.internal.webhooks;
 
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Tag;
+import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import java.util.ArrayList;
+import java.security.cert.X509Certificate;
+import java.security.KeyStore;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import dev.trivet.pem.PemFiles;
+import dev.trivet.foreign.TestCertificates;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -117,6 +128,19 @@ final class HttpSenderTest {
         .isInstanceOf(TrivetException.class)
         .hasNoCause()
         .hasMessageNotContaining("hush");
+  }
+
+  @Test
+  @Tag("system")
+  void aPrivateCaAddsToThePublicOnes(@TempDir Path directory) throws Exception {
+    Path ca = new TestCertificates(directory, "ca").authority();
+    TrustManagerFactory runtime = TrustManagerFactory.getInstance("PKIX");
+    runtime.init((KeyStore) null);
+    List<X509Certificate> expected = new ArrayList<>(PemFiles.certificates(ca));
+    expected.addAll(List.of(((X509TrustManager) runtime.getTrustManagers()[0]).getAcceptedIssuers()));
+
+    assertThat(ReceiverTrust.withPublicCas(Files.readString(ca)).getAcceptedIssuers())
+        .hasSameElementsAs(expected);
   }
 
   @Test
