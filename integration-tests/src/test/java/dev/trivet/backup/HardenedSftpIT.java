@@ -141,7 +141,7 @@ final class HardenedSftpIT {
     server.newKey("known", type);
     server.trust("", "known");
     server.start(
-        "HostKey DIR/known; HostKeyAlgorithms ssh-ed25519,%1$s; PubkeyAcceptedAlgorithms %1$s"
+        "HostKey DIR/known; HostKeyAlgorithms ssh-ed25519,%1$s; PubkeyAcceptedAlgorithms rsa-sha2-512,%1$s"
             .formatted(algorithm));
 
     assertWorks();

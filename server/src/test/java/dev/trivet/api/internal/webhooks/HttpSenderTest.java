@@ -1,16 +1,5 @@
 package dev.trivet.api.internal.webhooks;
 
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Tag;
-import javax.net.ssl.X509TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import java.util.ArrayList;
-import java.security.cert.X509Certificate;
-import java.security.KeyStore;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import dev.trivet.pem.PemFiles;
-import dev.trivet.foreign.TestCertificates;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Ticker;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.foreign.TestCertificates;
 import dev.trivet.peer.ClusterSecret;
+import dev.trivet.pem.PemFiles;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.webhooks.WebhookConfig;
@@ -30,14 +21,23 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -137,7 +137,8 @@ final class HttpSenderTest {
     TrustManagerFactory runtime = TrustManagerFactory.getInstance("PKIX");
     runtime.init((KeyStore) null);
     List<X509Certificate> expected = new ArrayList<>(PemFiles.certificates(ca));
-    expected.addAll(List.of(((X509TrustManager) runtime.getTrustManagers()[0]).getAcceptedIssuers()));
+    expected.addAll(
+        List.of(((X509TrustManager) runtime.getTrustManagers()[0]).getAcceptedIssuers()));
 
     assertThat(ReceiverTrust.withPublicCas(Files.readString(ca)).getAcceptedIssuers())
         .hasSameElementsAs(expected);
