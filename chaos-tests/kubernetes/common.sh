@@ -58,6 +58,24 @@ run_section() { # run_section PAGE HEADING: runs the commands of that section
 
 field() { kubectl get "${@:2}" -o "jsonpath={$1}"; } # field PATH GET_ARGUMENT...
 server_of() { field .spec.nodeName pod "$1" | tr -d n; }
+
+# The running containers on all servers but the lost one. Call watch_survivors before a fault, and require_survivors_kept after it.
+# shellcheck disable=SC2016  # the variable is the template's
+surviving_containers() {
+  kubectl get pods -A --field-selector "spec.nodeName!=n$lost_server,status.phase=Running" -o go-template='{{range $pod := .items}}
+    {{- if not .metadata.deletionTimestamp}}{{range .status.containerStatuses}}{{if .state.running}}
+    {{- $pod.metadata.name}} {{.containerID}}{{"\n"}}{{end}}{{end}}{{end}}{{end}}'
+}
+watch_survivors() { # watch_survivors LOST_SERVER
+  lost_server=$1
+  surviving_containers >"$work/survivors"
+  [[ -s $work/survivors ]] || fail "the other servers run no container"
+}
+require_survivors_kept() {
+  surviving_containers >"$work/survivors.now"
+  if grep -vxFf "$work/survivors.now" "$work/survivors"; then fail "the loss of n$lost_server replaced these containers on other servers"; fi
+}
+
 await_nodes() { within 300 "$1 nodes hold all data" prints "$1" field .status.readyReplicas -n trivet statefulset/trivet; }
 
 # run_on_claim CLAIM SCRIPT: prints the output of a pod that has the claim at /data.

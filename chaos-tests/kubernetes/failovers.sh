@@ -21,6 +21,7 @@ spec:
 END
   within 240 "the Job writes" kubectl exec job/batch -- test -s /data/log
   pod=$(field '.items[0].metadata.name' pods -l app=batch)
+  watch_survivors 2
   lab kill-node 2
   within 120 "its pod is evicted" has_event "$pod" 'neither Kubernetes nor Trivet'
   within 90 "the Job has a new pod" prints Pending field '.items[*].status.phase' pods -l app=batch
@@ -29,6 +30,7 @@ END
   lab start-node 2
   delete_writer batch
   await_return 2
+  require_survivors_kept
 }
 
 # After a restart of the API server, kubelet may miss the forced deletion and grant the old pod its whole grace period.
@@ -37,9 +39,11 @@ test_two_writers() {
   GRACE=1800 create_writer double 3
   await_writer double
   uid=$(field .metadata.uid pod/double-0)
+  watch_survivors 3
   lab partition 3
   within 120 "the pod is replaced" is_replaced double-0 "$uid"
   prints 'mounted:  no' kubectl -n trivet exec trivet-0 -- /opt/trivet/entrypoint volume inspect "$(field .spec.volumeName pvc/double)"
+  require_survivors_kept
   lab exec 0 sh -c 'kill -9 $(pidof kube-apiserver)'
   within 120 "the API server is back" kubectl get --raw /readyz
   lab heal 3

@@ -12,10 +12,12 @@ image=trivet:$("$home/deploy/version")
 manager=1 # a server that is up
 cleanup=:
 export LAB_DIR=${LAB_DIR:-/var/tmp/trivet-swarm} LAB_NAME=${LAB_NAME:-trs} LAB_NET=${LAB_NET:-10.77.0} LAB_NODES=${LAB_NODES:-3}
-export LAB_HEARTBEAT=${LAB_HEARTBEAT:-2s}
+export LAB_HEARTBEAT=${LAB_HEARTBEAT:-10s} # the installer's
 # No command may reach this machine's own Docker daemon, or read its Trivet settings.
 export DOCKER_HOST=unix://$LAB_DIR/n1/run/docker.sock XDG_CONFIG_HOME=$work/config TRIVET_CONFIG=/dev/null
 export TRIVET_ENDPOINTS=$LAB_NET.1:2379,$LAB_NET.2:2379,$LAB_NET.3:2379
+# shellcheck source=chaos-tests/swarm/survivors.sh
+source "$here/survivors.sh"
 
 say() { printf '%(%H:%M:%S)T swarm: %s\n' -1 "$*"; }
 skip() { # a failure where CI is set
@@ -143,6 +145,7 @@ is_healthy() { # every node of TRIVET_ENDPOINTS is ready, and none lacks data
   done
   trivet cluster status --wait-healthy 10
 }
+swarm_leader() { on "$manager" node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^n\([0-9]\) Leader$/\1/p'; }
 server_of() { # server_of SERVICE: the number of a server on which it runs
   on "$manager" service ps -f desired-state=running --format '{{.Node}} {{.CurrentState}}' "$1" | sed -n 's/^n\([0-9]\) Running.*/\1/p' | head -n 1
 }

@@ -33,12 +33,14 @@ test_release() {
   within 600 "the quickstart's row is written" quickstart_sql 2 1
   for i in 1 3; do on 1 node update --availability active "n$i" >/dev/null; done
   within 120 "every server is on the database's network" keeps_network
+  watch_survivors 2
   lab kill-node 2
   within 180 "another server has the row" row_is_kept
   lab start-node 2
   hide_build_tools 2
   mount_disk 2
   within 240 "the status finds no problem" wrapped swarm status
+  require_survivors_kept
 }
 
 # load_release COMMIT IMAGE: gives server 1 of a bare lab that release's image, built once with its own scripts, and sets `released` to its
@@ -75,6 +77,7 @@ upgrade_as_printed() { # upgrade_as_printed [OPTION...]: while the database comm
   require_no_failed_commit
   runs_new_image || fail "a service still has the old image"
   level=$(sed -n "s/^| ${image#*:} | [^|]* | \([0-9]*\) |.*/\1/p" "$home/docs/how-to/upgrade.md")
+  [[ $(on 1 info -f '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}') == 10s ]] || fail "the upgrade did not raise the heartbeat"
   wrapped swarm status -o json "$@" >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
   grep -q "\"feature_level\":$level\b" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
   database=$(container_of 1 postgres_db)
