@@ -52,6 +52,16 @@ final class ArchitectureTest {
                               .contains(type.getSimpleName())));
 
   @ArchTest
+  static final ArchRule onlyTaskLogsAsksTheLogBroker =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("TaskLogs")
+          .should()
+          .callMethod(
+              "dev.trivet.swarm.docker.SwarmApi", "log", "dev.trivet.swarm.docker.Task", "int")
+          .because("swarm's log broker can lose a healthy server");
+
+  @ArchTest
   static final ArchRule privateMembersOfLibrariesAreUsedInTwoPackages =
       noClasses()
           .that()

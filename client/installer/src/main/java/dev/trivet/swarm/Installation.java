@@ -21,6 +21,7 @@ import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.Users;
 import dev.trivet.swarm.internal.operations.DiskPlan;
+import dev.trivet.swarm.internal.operations.Heartbeat;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import dev.trivet.swarm.pki.Pem;
 import dev.trivet.swarm.stack.StackFiles;
@@ -142,6 +143,7 @@ public final class Installation {
     servers.warnAboutNetwork();
     new Drivers(session).useFixedTag(before, image);
     servers.apply();
+    Heartbeat.raise(session);
     disks.apply();
     boolean isNew = before.nodes().isEmpty();
     boolean isSecure = isNew ? !request.isInsecure() : before.hasTls();

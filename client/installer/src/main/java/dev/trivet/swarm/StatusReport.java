@@ -17,6 +17,7 @@ import dev.trivet.swarm.internal.Server;
 import dev.trivet.swarm.internal.ServerCheck;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.operations.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -107,6 +108,7 @@ public record StatusReport(
       }
       problems.add("the cluster does not respond: " + e.getMessage());
     }
+    Heartbeat.problem(session).ifPresent(problems::add);
     Map<String, String> firewalls = new LinkedHashMap<>();
     Map<Integer, String> encrypted = new HashMap<>();
     for (SwarmNode server : session.swarm().nodes()) {
@@ -231,7 +233,9 @@ public record StatusReport(
         .forEach(
             (server, state) -> {
               drivers.put(server.toString(), state);
-              if (state.contains("No such image")) {
+              if (state.startsWith(ServerCheck.UNKNOWN)) {
+                problems.add("the state of the volume driver on " + server + " is " + state);
+              } else if (state.contains("No such image")) {
                 problems.add(server + " does not have the image; 'trivet swarm install' copies it");
               } else if (!Drivers.isServing(state)) {
                 problems.add("the volume driver on " + server + " is not ready");

@@ -14,14 +14,15 @@ import dev.trivet.swarm.internal.Nodes;
 import dev.trivet.swarm.internal.Preflight;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.operations.Heartbeat;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code trivet swarm upgrade}: the nodes one at a time, then the drivers and the backup and
- * standby services, then the servers' scripts and the feature level. Only the image changes, so
- * whatever the operator has set on the services stays.
+ * {@code trivet swarm upgrade}: the swarm's heartbeat, the nodes one at a time, then the drivers
+ * and the backup and standby services, then the servers' scripts and the feature level. Only the
+ * image changes, so whatever the operator has set on the services stays.
  */
 public final class Upgrade {
   private Upgrade() {}
@@ -49,6 +50,7 @@ public final class Upgrade {
       Preflight preflight = new Preflight(session, next);
       preflight.require(deployment.usableServers(), List.of());
       Image image = preflight.retain(deployment.usableServers());
+      Heartbeat.raise(session);
       Consumer<Service> change = service -> service.setImage(image.name(), image.reference());
       try {
         nodes.roll("with " + image, change);

@@ -48,6 +48,12 @@ final class StandInSwarm {
       cp /bin/busybox image
       cp -r "$ROOT/deploy/host" image/trivet/deploy
       cat >image/trivet/entrypoint <<'END'
+      if [ "$1" = volume-agent ]; then
+        echo 'volume-agent: the driver runs and is announced'
+        trap exit TERM
+        /bin/busybox sleep 1d &
+        wait
+      fi
       echo started >>/var/lib/trivet/log
       trap '/bin/busybox sleep 1; echo stopped >>/var/lib/trivet/log; exit' TERM
       /bin/busybox nc -ll -p 2379 -e /bin/busybox nc 10.69.0.254 %d &
@@ -80,9 +86,13 @@ final class StandInSwarm {
 
   /** Opens a session on server 1. Unless it is direct, it reaches the others through the swarm. */
   Session open(boolean isDirect, boolean isDryRun, Consumer<String> lines) {
+    return open(daemon(1), isDirect, isDryRun, lines);
+  }
+
+  Session open(DaemonAddress manager, boolean isDirect, boolean isDryRun, Consumer<String> lines) {
     return new Session(
         new Session.Options(
-            daemon(1),
+            manager,
             isDirect ? Map.of(ADDRESSES.get(1), daemon(2), ADDRESSES.get(2), daemon(3)) : Map.of(),
             "",
             null,
@@ -95,7 +105,11 @@ final class StandInSwarm {
   }
 
   private String socket(int server) {
-    return "unix://" + directory.resolve("lab/n" + server + "/run/docker.sock");
+    return "unix://" + socketFile(server);
+  }
+
+  Path socketFile(int server) {
+    return directory.resolve("lab/n" + server + "/run/docker.sock");
   }
 
   String on(int server, String script) throws IOException, InterruptedException {

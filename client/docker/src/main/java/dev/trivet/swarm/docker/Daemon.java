@@ -26,6 +26,7 @@ public final class Daemon implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration IMAGE_TIMEOUT = Duration.ofHours(1);
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
+  private static final byte DOCKER_ERROR_STREAM = 3;
   private static final byte[] NO_BODY = {};
   private static final Pattern LOADED = Pattern.compile("Loaded image(?: ID)?: ([\\w.:/@-]+)");
 
@@ -70,12 +71,19 @@ public final class Daemon implements AutoCloseable {
       return parse(new String(body, UTF_8));
     }
 
-    /** Standard output and error of a container, without the headers of their frames. */
+    /**
+     * Standard output and error of a container, without the headers of their frames.
+     *
+     * @throws TrivetException DOCKER_FAILED if Docker has put an error of its own in the stream
+     */
     public String output() {
       ByteArrayOutputStream text = new ByteArrayOutputStream();
       ByteBuffer frames = ByteBuffer.wrap(body);
       for (int at = 0; at + 8 <= body.length; ) {
         int length = Math.clamp(frames.getInt(at + 4), 0, body.length - at - 8);
+        if (body[at] == DOCKER_ERROR_STREAM) {
+          throw ErrorCode.DOCKER_FAILED.exception(new String(body, at + 8, length, UTF_8).strip());
+        }
         text.write(body, at + 8, length);
         at += 8 + length;
       }
@@ -128,6 +136,12 @@ public final class Daemon implements AutoCloseable {
   public Reply send(String method, String path, @Nullable Json body) {
     byte[] bytes = body == null ? NO_BODY : body.toString().getBytes(UTF_8);
     return run(requestTimeout, http -> read(http.send(method, path, bytes)));
+  }
+
+  /** Sends a GET that must succeed, and waits for it no longer than this. */
+  Reply requireWithin(Duration limit, String path) {
+    Duration timeout = limit.compareTo(requestTimeout) < 0 ? limit : requestTimeout;
+    return check(run(timeout, http -> read(http.send("GET", path, NO_BODY))), "GET", path);
   }
 
   /** Sends a tar archive in a request that must succeed. */
@@ -211,7 +225,13 @@ public final class Daemon implements AutoCloseable {
             .completeOnTimeout(true, timeout.toSeconds(), TimeUnit.SECONDS)
             .thenRun(current.transport()::close);
     try {
-      return request.run(current.http());
+      current.transport().connect();
+      T result = request.run(current.http());
+      // A response without a length ends when the timer closes the connection.
+      if (timer.isDone()) {
+        throw new IOException("the response is incomplete");
+      }
+      return result;
     } catch (IOException e) {
       String why =
           timer.isDone()

@@ -7,9 +7,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Forwards loopback ports through ssh, to addresses that only the remote machine can reach. */
 public final class SshTunnel implements AutoCloseable {
+  private static final long TIMEOUT_SECONDS = 120;
+
   private final Transport ssh;
   private final List<String> endpoints;
 
@@ -29,13 +33,26 @@ public final class SshTunnel implements AutoCloseable {
       }
       // cat ends with its input, so the tunnel cannot outlive this process.
       Transport ssh = Transport.Child.start(address.command(options, "echo; cat"));
-      if (ssh.input().read() < 0) {
-        throw new IOException(ssh.explain(new EOFException()));
-      }
+      awaitFirstLine(ssh);
       return new SshTunnel(ssh, endpoints);
     } catch (IOException e) {
       throw ErrorCode.DOCKER_FAILED.exception(
           "cannot reach the nodes through " + address + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static void awaitFirstLine(Transport ssh) throws IOException {
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
+    var _ = timer.completeOnTimeout(true, TIMEOUT_SECONDS, TimeUnit.SECONDS).thenRun(ssh::close);
+    try {
+      if (ssh.input().read() < 0) {
+        throw new IOException(
+            timer.isDone()
+                ? "no response within " + TIMEOUT_SECONDS + " s"
+                : ssh.explain(new EOFException()));
+      }
+    } finally {
+      timer.cancel(false);
     }
   }
 

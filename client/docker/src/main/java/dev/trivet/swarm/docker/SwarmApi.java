@@ -3,6 +3,7 @@ package dev.trivet.swarm.docker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.TrivetException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.function.Consumer;
 /** The calls that need a swarm manager. */
 public final class SwarmApi {
   private static final int UPDATE_ATTEMPTS = 10;
+  private static final Duration LOG_TIMEOUT = Duration.ofSeconds(15);
 
   private final Daemon manager;
 
@@ -87,10 +89,12 @@ public final class SwarmApi {
         .toList();
   }
 
-  /** The last lines of a task's output. Its server must be up. */
+  /**
+   * The last lines of a task's output, from swarm's log broker, which can lose a healthy server.
+   */
   public List<String> log(Task task, int lines) {
     String path = "/tasks/%s/logs?stdout=1&stderr=1&tail=%d".formatted(task.id(), lines);
-    return manager.require("GET", path, null).output().lines().toList();
+    return manager.requireWithin(LOG_TIMEOUT, path).output().lines().toList();
   }
 
   /** The ids of all secrets, by name. */

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,13 +20,16 @@ sealed interface Transport extends AutoCloseable {
   static Transport open(DaemonAddress address) throws IOException {
     return switch (address) {
       case DaemonAddress.Unix unix ->
-          new Socket(SocketChannel.open(UnixDomainSocketAddress.of(unix.socket())));
+          new Socket(SocketChannel.open(StandardProtocolFamily.UNIX), unix.socket());
       case DaemonAddress.Ssh ssh -> {
         String host = ssh.socket().isEmpty() ? "" : " -H unix://" + ssh.socket();
         yield Child.start(ssh.command(List.of(), "docker" + host + " system dial-stdio"));
       }
     };
   }
+
+  /** Precedes each request. It blocks if the daemon has stopped accepting connections. */
+  default void connect() throws IOException {}
 
   InputStream input();
 
@@ -37,7 +42,14 @@ sealed interface Transport extends AutoCloseable {
   void close();
 
   /** A Unix socket. */
-  record Socket(SocketChannel channel) implements Transport {
+  record Socket(SocketChannel channel, Path path) implements Transport {
+    @Override
+    public void connect() throws IOException {
+      if (!channel.isConnected()) {
+        channel.connect(UnixDomainSocketAddress.of(path));
+      }
+    }
+
     @Override
     public InputStream input() {
       return Channels.newInputStream(channel);

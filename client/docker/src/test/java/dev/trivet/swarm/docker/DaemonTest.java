@@ -13,6 +13,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -74,6 +75,27 @@ final class DaemonTest {
 
     assertThatThrownBy(() -> source.copyImage("trivet:1", target))
         .hasMessageEndingWith("no space left");
+  }
+
+  @Test
+  void aLogThatTheBrokerFailsToFetchIsAnErrorDespiteStatus200() throws IOException {
+    Daemon daemon = playing(OK + "\r\n\1\0\0\0\0\0\0\2ab\3\0\0\0\0\0\0\5gone\n");
+
+    assertThatThrownBy(() -> new SwarmApi(daemon).log(new Task(Json.object()), 1))
+        .hasMessage("gone");
+  }
+
+  @Test
+  void aDaemonThatAcceptsNoMoreConnectionsIsAnError() throws IOException {
+    Path socket = directory.resolve("full");
+    UnixDomainSocketAddress address = UnixDomainSocketAddress.of(socket);
+    resources.add(ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address, 1));
+    // Linux queues one connection more than the backlog.
+    resources.add(SocketChannel.open(address));
+    resources.add(SocketChannel.open(address));
+    Daemon daemon = new Daemon(new DaemonAddress.Unix(socket), Duration.ofSeconds(1));
+
+    assertThatThrownBy(() -> daemon.get("/info")).hasMessageEndingWith("no response within 1 s");
   }
 
   @Test

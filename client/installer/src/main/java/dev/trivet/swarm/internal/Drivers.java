@@ -1,8 +1,13 @@
 package dev.trivet.swarm.internal;
 
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.docker.Task;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +28,9 @@ public final class Drivers {
 
   private static final String LOG_PREFIX = "volume-agent: ";
   private static final String ANNOUNCED = "the driver runs and is announced";
+
+  /** An older agent has logged something, so an empty log was lost on the way. */
+  private static final Duration FIRST_MESSAGE = Duration.ofMinutes(2);
 
   private final SwarmSession session;
 
@@ -55,7 +63,10 @@ public final class Drivers {
     return Set.of(READY, OUTDATED, WITHOUT_KEEPER).contains(state);
   }
 
-  /** A serving state or a problem, for each server on which the swarm starts tasks. */
+  /**
+   * A serving state, a problem or why the state is unknown, for each server on which the swarm
+   * starts tasks.
+   */
   public Map<Server, String> states() {
     Service agent = session.swarm().service(Deployment.AGENT);
     List<Task> tasks = session.swarm().tasks(agent);
@@ -79,16 +90,35 @@ public final class Drivers {
           tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
       return "its agent is " + telling.map(Task::describe).orElse("not updated yet");
     }
-    List<String> log = session.swarm().log(running.get(), 10);
-    return stateFromLog(log, node.hasVolumeDriver(Deployment.DRIVER));
+    Task task = running.get();
+    try {
+      List<String> log =
+          session.logs().read(task, 10, lines -> !messagesOf(lines).isEmpty() || isNew(task));
+      return stateFromLog(log, node.hasVolumeDriver(Deployment.DRIVER));
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.DOCKER_FAILED) {
+        throw e;
+      }
+      return ServerCheck.UNKNOWN + ": " + e.getMessage();
+    }
+  }
+
+  /** By the managers' clocks, because this program may run on another machine. */
+  private boolean isNew(Task task) {
+    Instant now =
+        OffsetDateTime.parse(session.manager().get("/info").text("SystemTime")).toInstant();
+    return Instant.parse(task.json().text("CreatedAt")).plus(FIRST_MESSAGE).isAfter(now);
+  }
+
+  private static List<String> messagesOf(List<String> log) {
+    return log.stream()
+        .filter(line -> line.startsWith(LOG_PREFIX))
+        .map(line -> line.substring(LOG_PREFIX.length()))
+        .toList();
   }
 
   static String stateFromLog(List<String> log, boolean isKnownToSwarm) {
-    List<String> messages =
-        log.stream()
-            .filter(line -> line.startsWith(LOG_PREFIX))
-            .map(line -> line.substring(LOG_PREFIX.length()))
-            .toList();
+    List<String> messages = messagesOf(log);
     String last = messages.isEmpty() ? "its agent is starting" : messages.getLast();
     if (!last.startsWith(ANNOUNCED)) {
       return last;

@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -42,7 +43,8 @@ public final class HelperTask implements AutoCloseable {
     this.session = session;
     Json spec =
         Json.object()
-            .put("Name", "trivet-helper-%08x".formatted(new SecureRandom().nextInt()))
+            .put("Name", newName())
+            .put("EndpointSpec", Map.of("Mode", "dnsrr"))
             .put("Labels", Map.of(LABEL, "true"));
     Json task =
         spec.child("TaskTemplate")
@@ -61,44 +63,69 @@ public final class HelperTask implements AutoCloseable {
     this.service = session.swarm().create(spec);
   }
 
-  /** Removes the helpers of commands that were interrupted. */
+  static String newName() {
+    return "trivet-helper-%08x".formatted(new SecureRandom().nextInt());
+  }
+
+  /** Runs a command in a helper on this daemon. Returns its output, or empty if it failed. */
+  static Optional<String> exec(Daemon daemon, Task helper, List<String> command) {
+    Json request = Json.object().put("AttachStdout", true).put("Cmd", command);
+    String exec =
+        "/exec/"
+            + daemon
+                .post("/containers/" + TaskLogs.containerOf(helper) + "/exec", request)
+                .text("Id");
+    String output = daemon.require("POST", exec + "/start", Json.object()).output();
+    return daemon.get(exec + "/json").number("ExitCode") == 0
+        ? Optional.of(output)
+        : Optional.empty();
+  }
+
+  /** Removes the helpers of commands that were interrupted, and their networks. */
   public static void removeAbandoned(SwarmSession session) {
     for (Service each : session.swarm().services()) {
       if (each.json().has("Spec", "Labels", LABEL)) {
         session.manager().delete("/services/" + each.id());
       }
     }
+    for (Json network :
+        session.manager().get("/networks?" + Daemon.filter("label", LABEL)).list()) {
+      // One that is still in use stays until the next command.
+      var _ = session.manager().send("DELETE", "/networks/" + network.text("Id"), null);
+    }
   }
 
   /** Waits until the task meets the condition or has ended, or the swarm has given up on it. */
   public Task await(String goal, Predicate<Task> condition) {
-    return await(goal, condition, _ -> false);
+    return await(session.progress(), goal, condition);
   }
 
-  private Task await(String goal, Predicate<Task> condition, Predicate<Task> extendsTimeout) {
+  Task await(Steps steps, String goal, Predicate<Task> condition) {
+    return await(steps, goal, condition, _ -> false);
+  }
+
+  private Task await(
+      Steps steps, String goal, Predicate<Task> condition, Predicate<Task> extendsTimeout) {
     AtomicBoolean hasAdvanced = new AtomicBoolean();
-    session
-        .progress()
-        .await(
-            goal,
-            () -> {
-              List<Task> tasks = session.swarm().tasks(service);
-              hasAdvanced.set(tasks.stream().anyMatch(extendsTimeout));
-              return tasks.stream()
-                      .anyMatch(condition.or(Task::hasEnded).or(task -> !task.isWanted()))
-                  ? List.of()
-                  : List.of(
-                      service.name()
-                          + " is "
-                          + (tasks.isEmpty() ? "new" : tasks.getFirst().describe()));
-            },
-            () -> hasAdvanced.getAndSet(false));
+    steps.await(
+        goal,
+        () -> {
+          List<Task> tasks = session.swarm().tasks(service);
+          hasAdvanced.set(tasks.stream().anyMatch(extendsTimeout));
+          return tasks.stream().anyMatch(condition.or(Task::hasEnded).or(task -> !task.isWanted()))
+              ? List.of()
+              : List.of(
+                  service.name()
+                      + " is "
+                      + (tasks.isEmpty() ? "new" : tasks.getFirst().describe()));
+        },
+        () -> hasAdvanced.getAndSet(false));
     return session.swarm().tasks(service).getFirst();
   }
 
   /** The timeout does not apply while the task runs. */
   Task awaitEnd(String goal) {
-    return await(goal, Task::hasEnded, Task::isRunning);
+    return await(session.progress(), goal, Task::hasEnded, Task::isRunning);
   }
 
   @Override

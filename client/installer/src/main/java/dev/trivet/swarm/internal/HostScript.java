@@ -23,6 +23,9 @@ public record HostScript(
     String text, Map<String, String> mounts, List<String> capabilities, boolean callsSystemd) {
   private static final int MAX_LINES = 10_000;
 
+  /** Follows the output of a script that runs through the swarm, to show that it has arrived. */
+  private static final String END = "trivet-script-ended";
+
   HostScript(String text, Map<String, String> mounts, List<String> capabilities) {
     this(text, mounts, capabilities, false);
   }
@@ -88,7 +91,7 @@ public record HostScript(
             session,
             server.id(),
             image.reference(),
-            text,
+            "(\n%s\n)\ncode=$?; echo; echo %s; exit $code".formatted(text, END),
             task ->
                 task.put("Networks", List.of(Map.of("Target", "host")))
                     .child("ContainerSpec")
@@ -98,12 +101,34 @@ public record HostScript(
       if (task.describe().contains("No such image")) {
         return Optional.empty();
       }
-      if (!task.state().equals("complete")) {
-        boolean hasRun = task.describe().contains("non-zero exit");
-        throw failure(
-            server, task.describe(), hasRun ? session.swarm().log(task, MAX_LINES) : List.of());
+      boolean hasSucceeded = task.state().equals("complete");
+      if (!hasSucceeded && !task.describe().contains("non-zero exit")) {
+        throw failure(server, task.describe(), List.of());
       }
-      return Optional.of(session.swarm().log(task, MAX_LINES));
+      List<String> output = outputOf(session, server, task, hasSucceeded);
+      if (!hasSucceeded) {
+        throw failure(server, task.describe(), output);
+      }
+      return Optional.of(output);
+    }
+  }
+
+  private static List<String> outputOf(
+      SwarmSession session, Server server, Task task, boolean hasSucceeded) {
+    try {
+      // A script that was killed has not printed the mark.
+      return session
+          .logs()
+          .read(task, MAX_LINES, log -> !hasSucceeded || log.contains(END))
+          .stream()
+          .filter(line -> !line.isEmpty() && !line.equals(END))
+          .toList();
+    } catch (TrivetException e) {
+      throw e.code()
+          .exception(
+              "a script on %s is %s, but its output is unknown: %s"
+                  .formatted(server, task.describe(), e.getMessage()),
+              e);
     }
   }
 

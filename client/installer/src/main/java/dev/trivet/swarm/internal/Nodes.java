@@ -167,24 +167,14 @@ public final class Nodes {
           tasks.stream().filter(task -> task.hasEnded() && !earlier.contains(task.id())).toList();
       if (failed.size() > TOLERATED_FAILURES) {
         throw ErrorCode.CHECK_FAILED.exception(
-            "%s does not start: its task is %s%s; see 'docker service logs %s'"
+            "%s does not start: its task is %s; see 'docker service logs %s'"
                 .formatted(
                     Deployment.memberName(number),
-                    failed.getFirst().describe(),
-                    lastWords(failed.getFirst()),
+                    session.logs().describeEnd(failed.getFirst(), 2),
                     name));
       }
       return List.of(
           name + " is " + (tasks.isEmpty() ? "being updated" : tasks.getFirst().describe()));
     };
-  }
-
-  private String lastWords(Task task) {
-    try {
-      List<String> lines = session.swarm().log(task, 2);
-      return lines.isEmpty() ? "" : " after \"" + String.join(" ", lines) + "\"";
-    } catch (TrivetException _) {
-      return ""; // A container that never started has no log.
-    }
   }
 }

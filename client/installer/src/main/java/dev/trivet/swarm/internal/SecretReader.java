@@ -49,9 +49,8 @@ public final class SecretReader {
         throw ErrorCode.DOCKER_FAILED.exception(
             "cannot read Trivet's secrets on this manager: the helper task is " + task.describe());
       }
-      String container = task.json().text("Status", "ContainerStatus", "ContainerID");
       Map<String, String> contents = new HashMap<>();
-      ids.keySet().forEach(name -> contents.put(name, cat(session.manager(), container, name)));
+      ids.keySet().forEach(name -> contents.put(name, cat(session.manager(), task, name)));
       return contents;
     }
   }
@@ -73,16 +72,10 @@ public final class SecretReader {
     }
   }
 
-  private static String cat(Daemon daemon, String container, String name) {
-    Json command =
-        Json.object()
-            .put("AttachStdout", true)
-            .put("Cmd", List.of(HelperTask.BUSYBOX, "cat", "/run/secrets/" + name));
-    String exec = "/exec/" + daemon.post("/containers/" + container + "/exec", command).text("Id");
-    String content = daemon.require("POST", exec + "/start", Json.object()).output();
-    if (content.isEmpty() || daemon.get(exec + "/json").number("ExitCode") != 0) {
-      throw ErrorCode.DOCKER_FAILED.exception("cannot read the secret " + name);
-    }
-    return content;
+  private static String cat(Daemon daemon, Task helper, String name) {
+    return HelperTask.exec(
+            daemon, helper, List.of(HelperTask.BUSYBOX, "cat", "/run/secrets/" + name))
+        .filter(content -> !content.isEmpty())
+        .orElseThrow(() -> ErrorCode.DOCKER_FAILED.exception("cannot read the secret " + name));
   }
 }

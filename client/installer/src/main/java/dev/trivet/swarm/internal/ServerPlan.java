@@ -127,7 +127,6 @@ public final class ServerPlan {
     checked.stream()
         .filter(server -> server.node() == null && !server.equals(founder))
         .forEach(setup::join);
-    setup.shortenHeartbeat();
     Deployment.NUMBERS.forEach(number -> setup.label(nodeServers.get(number - 1), number));
     if (session.hasSwarm()
         && !session.progress().isDryRun()

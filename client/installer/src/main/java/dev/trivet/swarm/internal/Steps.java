@@ -20,7 +20,7 @@ public final class Steps {
   private final Consumer<String> lines;
   private final Duration timeout;
   private final boolean isDryRun;
-  private final long startNanos = System.nanoTime();
+  private final long startNanos;
 
   /**
    * Starts the clock that every line shows.
@@ -28,9 +28,19 @@ public final class Steps {
    * @param timeout the limit of each wait
    */
   public Steps(Consumer<String> lines, Duration timeout, boolean isDryRun) {
+    this(lines, timeout, isDryRun, System.nanoTime());
+  }
+
+  private Steps(Consumer<String> lines, Duration timeout, boolean isDryRun, long startNanos) {
+    this.startNanos = startNanos;
     this.lines = lines;
     this.timeout = timeout;
     this.isDryRun = isDryRun;
+  }
+
+  /** The same report, for waits that must end sooner. */
+  Steps withTimeoutAtMost(Duration limit) {
+    return new Steps(lines, limit.compareTo(timeout) < 0 ? limit : timeout, isDryRun, startNanos);
   }
 
   public boolean isDryRun() {

@@ -46,6 +46,7 @@ public final class SwarmSession implements AutoCloseable {
   private final Daemon manager;
   private final Map<DaemonAddress, Daemon> others = new HashMap<>();
   private final Set<String> reached = new HashSet<>();
+  private final TaskLogs logs = new TaskLogs(this);
   private String managerAddress = "";
 
   public SwarmSession(Options options, Steps progress) {
@@ -72,6 +73,10 @@ public final class SwarmSession implements AutoCloseable {
 
   public SwarmApi swarm() {
     return new SwarmApi(manager);
+  }
+
+  public TaskLogs logs() {
+    return logs;
   }
 
   /** The manager's id in the swarm; empty if it is in none. */

@@ -4,21 +4,14 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.SwarmNode;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** Creates the swarm, adds servers to it and tunes it. */
+/** Creates the swarm, and adds, labels and removes its servers. */
 public final class SwarmSetup {
-  /**
-   * The swarm gives up on a server after three heartbeats, and each is 0.5 s longer or shorter at
-   * random. With 1 s, a server that stalls for one second could lose all its tasks.
-   */
-  private static final Duration HEARTBEAT = Duration.ofSeconds(2);
-
   private static final int PORT = 2377;
 
   private final SwarmSession session;
@@ -150,27 +143,6 @@ public final class SwarmSetup {
                             spec.child("Labels").remove(DataDirectory.LABEL);
                           }
                         }));
-  }
-
-  /** A shorter heartbeat stays as it is. */
-  void shortenHeartbeat() {
-    if (!session.hasSwarm()
-        || session.manager().get("/swarm").number("Spec", "Dispatcher", "HeartbeatPeriod")
-            > HEARTBEAT.toNanos()) {
-      session
-          .progress()
-          .change(
-              "set the swarm's heartbeat to "
-                  + HEARTBEAT.toSeconds()
-                  + " s, so that it notices a lost server sooner",
-              () ->
-                  session
-                      .swarm()
-                      .updateSwarm(
-                          spec ->
-                              spec.child("Dispatcher")
-                                  .put("HeartbeatPeriod", HEARTBEAT.toNanos())));
-    }
   }
 
   /** Removes a server that is down. A manager must be demoted first. */

@@ -13,6 +13,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -65,6 +66,10 @@ final class FakeManager implements AutoCloseable {
   }
 
   private Json respond(String method, String path, Json body) {
+    if (path.endsWith("/update")) {
+      Json object = objects.get(path.substring(0, path.lastIndexOf('/')));
+      return Objects.requireNonNull(object).put("Spec", body);
+    }
     if (method.equals("POST")) {
       Json object = Json.object().put("ID", body.text("Name")).put("Spec", body);
       objects.put(path.substring(0, path.indexOf('/', 1) + 1) + body.text("Name"), object);

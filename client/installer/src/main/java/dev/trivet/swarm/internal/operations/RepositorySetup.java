@@ -126,8 +126,8 @@ public final class RepositorySetup {
       // A rejected task has no log, and another server may accept the next one.
       if (task.hasEnded() && !task.state().equals("rejected")) {
         throw ErrorCode.CHECK_FAILED.exception(
-            "the service %s has stopped: %s. Correct this and run the command again, or with --remove"
-                .formatted(kind.serviceName(), String.join(" ", session.swarm().log(task, 5))));
+            "the service %s has stopped: its task is %s. Correct this and run the command again, or with --remove"
+                .formatted(kind.serviceName(), session.logs().describeEnd(task, 5)));
       }
     }
     if (tasks.stream().noneMatch(Task::isRunning)) {
