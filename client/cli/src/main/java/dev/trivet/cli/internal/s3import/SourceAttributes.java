@@ -56,7 +56,10 @@ record SourceAttributes(
   private Map<String, String> tags() throws IOException {
     Map<String, String> tags = new TreeMap<>();
     try {
-      SourceXml tagging = SourceXml.parse(bucket.source().document(request, "tagging"));
+      String document = bucket.source().document(request, "tagging");
+      // Most objects have no tags, and creating a parser costs about half as much as the request.
+      boolean isEmpty = document.contains("<TagSet></TagSet>") || document.contains("<TagSet/>");
+      SourceXml tagging = SourceXml.parse(isEmpty ? "" : document);
       for (SourceXml tag : tagging.child("TagSet").all("Tag")) {
         tags.put(tag.textOf("Key"), tag.textOf("Value"));
       }

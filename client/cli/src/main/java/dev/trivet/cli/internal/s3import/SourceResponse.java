@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import com.google.common.base.CharMatcher;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import java.io.EOFException;
@@ -124,6 +125,9 @@ final class SourceResponse implements AutoCloseable {
 
   /** The HTTP client reads headers as Latin-1, but servers pass on the UTF-8 that a writer sent. */
   private static String decoded(String value) {
+    if (CharMatcher.ascii().matchesAllOf(value)) {
+      return value;
+    }
     ByteString bytes = ByteString.copyFrom(value, ISO_8859_1);
     return bytes.isValidUtf8() ? bytes.toStringUtf8() : value;
   }
