@@ -74,6 +74,8 @@ final class SshLogin implements AutoCloseable {
   }
 
   private void verifyHostBy(KnownHostKeys known) {
+    // As in ssh, the key of an invalid certificate is then checked like any other.
+    CoreModuleProperties.ABORT_ON_INVALID_CERTIFICATE.set(client, false);
     client.setServerKeyVerifier(
         (_, _, key) -> {
           String problem = known.problemWith(key);
