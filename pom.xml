@@ -71,6 +71,7 @@
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <awssdk.version>2.40.2</awssdk.version>
+    <fray.version>0.9.0</fray.version>
     <jazzer.version>0.30.0</jazzer.version>
     <japicmp.version>0.23.1</japicmp.version>
     <jetcd.version>0.8.6</jetcd.version>
@@ -452,6 +453,29 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>url-connection-client</artifactId>
         <version>${awssdk.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Controls the schedule of threads in tests (Apache-2.0), without its command line. -->
+        <groupId>org.pastalab.fray</groupId>
+        <artifactId>fray-core</artifactId>
+        <version>${fray.version}</version>
+        <scope>test</scope>
+        <exclusions>
+          <exclusion>
+            <groupId>com.github.ajalt.clikt</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.jetbrains</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.pastalab.fray</groupId>
+        <artifactId>fray-runtime</artifactId>
+        <version>${fray.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <!-- Fuzzes the S3 parsers (Apache-2.0). -->

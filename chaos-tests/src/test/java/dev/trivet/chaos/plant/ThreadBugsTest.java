@@ -1,0 +1,126 @@
+package dev.trivet.chaos.plant;
+
+import static java.lang.constant.ConstantDescs.CD_long;
+import static java.lang.constant.ConstantDescs.CD_void;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.chaos.schedule.Schedules;
+import dev.trivet.chaos.schedule.Schedules.Result;
+import dev.trivet.chaos.schedule.Schedules.Schedule;
+import dev.trivet.chaos.schedule.mounts.Scenario;
+import dev.trivet.files.internal.changes.Changes;
+import dev.trivet.files.internal.changes.StoredFiles;
+import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.internal.feed.ChangeFollower;
+import dev.trivet.proto.files.OperationResult;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Controlled schedules find bugs that are planted in the mount's bytecode. The seeds are the same
+ * in every run, and the search ends at the first that fails.
+ */
+@Tag("system")
+final class ThreadBugsTest {
+  /** Many times what either bug needs, because any change of the mount changes all schedules. */
+  private static final int MAX_SCHEDULES = 1000;
+
+  @SuppressWarnings("NullAway.Init") // Set before all tests.
+  private static Schedules schedules;
+
+  @BeforeAll
+  static void instrument(@TempDir Path directory) throws IOException {
+    schedules = Schedules.in(directory).withoutAssertions();
+  }
+
+  /** The clock is read under the cache's lock, and now takes the follower's. */
+  @Test
+  void aLockInversionIsFoundAndReplayed() throws Exception {
+    Edit inversion =
+        Edit.first(
+            Changes.class.getName(),
+            "now()J",
+            code ->
+                code.aload(0)
+                    .invokevirtual(of(Changes.class), "store", returning(StoredFiles.class))
+                    .invokevirtual(
+                        of(StoredFiles.class), "follower", returning(ChangeFollower.class))
+                    .lconst_0()
+                    .getstatic(of(Duration.class), "ZERO", of(Duration.class))
+                    .invokevirtual(
+                        of(ChangeFollower.class),
+                        "awaitForeign",
+                        MethodTypeDesc.of(CD_void, CD_long, of(Duration.class))));
+
+    Result result = findAndReplay(inversion, Scenario.FEED_AGAINST_WRITE);
+
+    // Fray reports the deadlock itself unless only background threads are left in it.
+    assertThat(result.output())
+        .containsAnyOf("DeadlockException", "has not finished in time")
+        .contains("Changes.now", "ChangeFollower.apply");
+  }
+
+  /** A committed layer now leaves the file's buffer without the cache's lock. */
+  @Test
+  void aRemovedSynchronizedIsFoundAndReplayed() throws Exception {
+    Edit unlocked =
+        new Edit(
+            OpenFile.class.getName(),
+            "entryCommitted(J" + OperationResult.class.descriptorString() + ")V",
+            places ->
+                (code, element) -> {
+                  if (element instanceof MonitorInstruction) {
+                    places.incrementAndGet();
+                    code.pop();
+                  } else {
+                    code.with(element);
+                  }
+                });
+
+    Result result = findAndReplay(unlocked, Scenario.FSYNC_AGAINST_CHECKPOINT);
+
+    assertThat(requireNonNull(result.failed()).detail())
+        .as(result.output())
+        .isNotIn("DeadlockException", "FrayInternalError");
+  }
+
+  /** The replay is the first run of a new JVM, and must switch threads at the same steps. */
+  private static Result findAndReplay(Edit bug, Scenario scenario) throws Exception {
+    Schedules planted = schedules.replacing(bug.owner(), edited(bug));
+
+    Result search = planted.run(1, MAX_SCHEDULES, scenario);
+    Schedule found = requireNonNull(search.failed(), "no schedule has found the bug");
+    System.out.println("found by " + found);
+    Result replay = planted.run(found.seed(), 1, scenario);
+
+    assertThat(replay.failed()).as(replay.output()).isEqualTo(found);
+    return search;
+  }
+
+  private static byte[] edited(Edit edit) throws IOException {
+    ClassLoader loader = ThreadBugsTest.class.getClassLoader();
+    try (InputStream code =
+        requireNonNull(loader.getResourceAsStream(edit.owner().replace('.', '/') + ".class"))) {
+      return Edit.apply(List.of(edit), code.readAllBytes(), loader);
+    }
+  }
+
+  private static ClassDesc of(Class<?> type) {
+    return ClassDesc.of(type.getName());
+  }
+
+  private static MethodTypeDesc returning(Class<?> type) {
+    return MethodTypeDesc.of(of(type));
+  }
+}
