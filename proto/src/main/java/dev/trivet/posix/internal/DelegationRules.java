@@ -15,7 +15,21 @@ public final class DelegationRules {
 
   private static final Pattern REJECTION = Pattern.compile(PREFIX + "([0-9]+)");
 
+  /** Part of the protocol too: it tells a recall from other causes of its error code. */
+  private static final String NOT_RETURNED = "another mount has not returned the file yet";
+
   private DelegationRules() {}
+
+  /** The failure of a read that has waited for a return for some time. It is to be repeated. */
+  public static TrivetException notReturned() {
+    return ErrorCode.TOO_MANY_REQUESTS.exception(NOT_RETURNED);
+  }
+
+  /** Whether a failure is from {@link #notReturned}. */
+  public static boolean isNotReturned(TrivetException failure) {
+    return failure.code() == ErrorCode.TOO_MANY_REQUESTS
+        && String.valueOf(failure.getMessage()).contains(NOT_RETURNED);
+  }
 
   /** The rejection of a request that needs another mount's inode. */
   public static TrivetException delegated(long inode) {

@@ -1,5 +1,6 @@
 package dev.trivet.api.volumes;
 
+import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
@@ -154,7 +155,7 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       if (System.nanoTime() - end >= 0) {
         // As in a poll, the barrier makes a partitioned node fail.
         Calls.await(log.readBarrier());
-        throw ErrorCode.TOO_MANY_REQUESTS.exception("another mount has not returned the file yet");
+        throw DelegationRules.notReturned();
       }
       if (blocked.update() != null) {
         commit(blocked.update());

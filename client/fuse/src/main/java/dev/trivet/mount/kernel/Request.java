@@ -2,6 +2,7 @@ package dev.trivet.mount.kernel;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.errors.Errno;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -45,6 +46,7 @@ public final class Request {
   private boolean isDeferred;
   private final AtomicBoolean isAnswered = new AtomicBoolean();
   private volatile CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
+  private volatile Caller caller = new Caller();
 
   /** The buffer for a response: all of it, its header and its body. */
   private record Answer(MemorySegment out, ByteBuffer header, ByteBuffer body) {
@@ -82,9 +84,15 @@ public final class Request {
     sentErrno = Errno.EINTR;
     isDeferred = false;
     abandoned = new CompletableFuture<>();
+    caller = new Caller();
     long length = Libc.read(state, fromDescriptor, in, in.byteSize());
     answer = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
     return length;
+  }
+
+  /** Each request has its own. It leaves when the request is abandoned. */
+  Caller caller() {
+    return caller;
   }
 
   boolean isAnswered() {
@@ -152,6 +160,7 @@ public final class Request {
       return;
     }
     abandoned.complete(true);
+    caller.leave();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment out = arena.allocate(OUT_HEADER_BYTES, 8);
       ByteBuffer header = out.asByteBuffer().order(ByteOrder.nativeOrder());

@@ -2,6 +2,11 @@ package dev.trivet.mount.kernel;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import java.util.HashMap;
+import java.util.Map;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.errors.Errno;
 import dev.trivet.mount.memory.Budget;
 import java.nio.file.Path;
@@ -27,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * largest request, and keeps what the request turns out to need. Each mount is guaranteed a few
  * threads and one large request. Beyond its budget, and while it is paused, requests wait in the
  * kernel.
+ *
+ * <p>A thread that waits for another mount is <em>set aside</em>: it moves to a budget of its own,
+ * another thread takes its place, and it ends with its request.
  */
 final class RequestReaders {
   static final int MAX_REQUESTS = 24;
@@ -36,6 +44,9 @@ final class RequestReaders {
 
   /** Two of a mount's requests may wait for {@link DirtyPages}, whose own requests need a third. */
   private static final Budget THREADS = new Budget(64, 3);
+
+  /** The threads that are set aside. One mount can have 264 of them. */
+  private static final Budget ASIDE = new Budget(512, 8);
 
   private static final Budget BYTES =
       new Budget(Budget.heapPart(8, 48 << 20), LARGEST_BYTES + (128 << 10));
@@ -65,6 +76,9 @@ final class RequestReaders {
     /** The number of the request that is being handled; 0 if none. */
     volatile long unique;
 
+    /** Of the request that is being handled. */
+    volatile @Nullable Caller caller;
+
     /** Set before {@code isReading} is cleared. */
     volatile boolean isWritingPages;
 
@@ -81,6 +95,7 @@ final class RequestReaders {
   private final Consumer<Request> observer;
   private final RequestStatistics statistics = new RequestStatistics();
   private final Budget.Share threads = THREADS.share();
+  private final Budget.Share asideThreads = ASIDE.share();
   private final Budget.Share bytes = BYTES.share();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition mayRead = lock.newCondition();
@@ -93,6 +108,10 @@ final class RequestReaders {
 
   /** The readers that neither read nor handle a request. */
   private int spare;
+
+  /** The readers that are set aside, with their callers. They are among all readers. */
+  @GuardedBy("lock")
+  private final Map<Reader, Caller> aside = new HashMap<>();
 
   private boolean isGivenUp;
 
@@ -129,7 +148,7 @@ final class RequestReaders {
       }
       if (spare > 0) {
         mayRead.signal();
-      } else if (readers.size() < MAX_REQUESTS && threads.hasRoom(1)) {
+      } else if (readers.size() - aside.size() < MAX_REQUESTS && threads.hasRoom(1)) {
         Reader reader = new Reader();
         Thread.ofPlatform().name("fuse-reader-" + readers.size()).daemon().start(() -> run(reader));
         threads.add(1);
@@ -143,6 +162,7 @@ final class RequestReaders {
 
   /** Called several times a second: uses what other mounts have freed, and frees what is idle. */
   void adjust() {
+    readers.forEach(this::maybeSetAside);
     keepReading();
     for (Reader reader : readers) {
       if (reader.isReading
@@ -152,6 +172,39 @@ final class RequestReaders {
         reader.interrupter.interrupt();
       }
     }
+  }
+
+  /**
+   * If the budget is used up, a request keeps its place. It fails only when recalls are overdue,
+   * because the mount would otherwise serve no file for as long as they last.
+   */
+  private void maybeSetAside(Reader reader) {
+    lock.lock();
+    try {
+      Caller caller = reader.caller;
+      if (caller == null || aside.containsKey(reader) || !caller.isWaitingLong()) {
+        return;
+      }
+      if (asideThreads.tryAdd(1)) {
+        aside.put(reader, caller);
+        threads.add(-1);
+      } else if (caller.isBehindRecall() && aside.values().stream().anyMatch(Caller::isOverdue)) {
+        caller.leave();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether the reader was set aside. */
+  @GuardedBy("lock")
+  private boolean takeBack(Reader reader) {
+    boolean wasAside = aside.remove(reader) != null;
+    if (wasAside) {
+      asideThreads.add(-1);
+      threads.add(1);
+    }
+    return wasAside;
   }
 
   /** The lowest number among the requests that are being handled; 0 if there are none. */
@@ -277,6 +330,7 @@ final class RequestReaders {
     lock.lock();
     try {
       if (readers.remove(reader)) {
+        var _ = takeBack(reader);
         spare--;
         threads.add(-1);
         hasEnded.signalAll();
@@ -291,7 +345,7 @@ final class RequestReaders {
     lock.lock();
     try {
       long leftNanos = IDLE_LIMIT.toNanos();
-      boolean isSurplus = reader.isIdle && reading > 0;
+      boolean isSurplus = (takeBack(reader) && readers.size() > 1) || (reader.isIdle && reading > 0);
       reader.isIdle = false;
       while (state != State.STOPPED && !isSurplus) {
         if (state == State.RUNNING && reading < MAX_READING && bytes.tryAdd(LARGEST_BYTES)) {
@@ -307,6 +361,7 @@ final class RequestReaders {
         }
       }
       remove(reader);
+      keepReading();
       return false;
     } finally {
       lock.unlock();
@@ -356,6 +411,7 @@ final class RequestReaders {
     lock.lock();
     try {
       reader.unique = 0;
+      reader.caller = null;
       reader.isWritingPages = false;
       reader.turns.incrementAndGet();
       bytes.add(-usedBytes);
@@ -393,6 +449,7 @@ final class RequestReaders {
       case Opcode.INTERRUPT -> running.interrupt(request.body().getLong(0));
       default -> {
         reader.unique = request.unique();
+        reader.caller = request.caller();
         handle(request);
       }
     }
@@ -404,6 +461,7 @@ final class RequestReaders {
       keepReading();
       observer.accept(request);
       if (running.begin(request)) {
+        request.caller().serve();
         handler.handle(request);
       }
     } catch (InterruptedException e) {
@@ -416,6 +474,7 @@ final class RequestReaders {
           request.node(),
           e);
     } finally {
+      Caller.served();
       running.end(request);
       if (!request.isAnswered()) {
         request.sendError(Errno.EIO);

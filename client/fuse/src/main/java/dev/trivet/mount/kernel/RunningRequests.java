@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.errors.Errno;
 import java.time.Duration;
 import java.util.HashMap;
@@ -16,11 +17,11 @@ import java.util.function.BooleanSupplier;
 /**
  * Releases killed processes from requests that wait for the cluster. The kernel keeps a process
  * alive until every request that was read has a response, so such a request is abandoned: it gets
- * an error while its handler runs on.
+ * an error while its handler runs on. A handler that waits for another mount ends at once.
  *
  * <p>FUSE_INTERRUPT does not say whether the signal was fatal, so {@code /proc} decides. A caller
- * outside this PID namespace is released after any signal, but only while the handler is stalled.
- * So is a program that handles Ctrl-C on its terminal.
+ * outside this PID namespace is released after any signal, but only while the handler is stalled or
+ * the request's recall is overdue. So is a program that handles Ctrl-C on its terminal.
  *
  * <p>The kernel drops its locks when it has the response. To keep changes in order, new requests
  * wait until every abandoned change or close has ended. Thread-safe.
@@ -36,7 +37,7 @@ final class RunningRequests {
   /**
    * @param release sends the error
    */
-  private record Running(Runnable release, long unique, int opcode, int pid, long beganNanos) {}
+  private record Running(Runnable release, long unique, int opcode, int pid, long beganNanos, Caller caller) {}
 
   private final BooleanSupplier isStalled;
   private final Semaphore checkNow = new Semaphore(0);
@@ -73,7 +74,7 @@ final class RunningRequests {
       // Programs retry after EINTR, which is wrong for a change of names that may still be made.
       Runnable release =
           () -> request.abandon(Opcode.changesNames(opcode) ? Errno.EIO : Errno.EINTR);
-      running.put(unique, new Running(release, unique, opcode, request.pid(), System.nanoTime()));
+      running.put(unique, new Running(release, unique, opcode, request.pid(), System.nanoTime(), request.caller()));
       if (interrupted.contains(unique)) {
         checkNow.release();
       }
@@ -94,7 +95,7 @@ final class RunningRequests {
 
   /** As {@link KernelChannel#watch}. */
   synchronized void watchDeferred(long unique, int pid, Runnable release) {
-    deferred.put(unique, new Running(release, unique, Opcode.SETLKW, pid, System.nanoTime()));
+    deferred.put(unique, new Running(release, unique, Opcode.SETLKW, pid, System.nanoTime(), new Caller()));
   }
 
   synchronized void endDeferred(long unique) {
@@ -149,14 +150,15 @@ final class RunningRequests {
   }
 
   private boolean shouldAbandon(Running one) {
+    boolean isStuck = isStalled.getAsBoolean() || one.caller().isOverdue();
     if (one.pid() == 0) {
-      return isStalled.getAsBoolean() && isInterrupted(one.unique());
+      return isStuck && isInterrupted(one.unique());
     }
     // The kernel sends no FUSE_INTERRUPT for read-ahead and direct I/O, so /proc alone decides.
-    if (isStalled.getAsBoolean() && Callers.gotControlC(one.pid())) {
+    if (isStuck && Callers.gotControlC(one.pid())) {
       return true;
     }
-    return (isStalled.getAsBoolean() || System.nanoTime() - one.beganNanos() > GRACE.toNanos())
+    return (isStuck || System.nanoTime() - one.beganNanos() > GRACE.toNanos())
         && (one.opcode() == Opcode.FLUSH
             ? Callers.isKilled(one.pid())
             : Callers.isEnding(one.pid()));

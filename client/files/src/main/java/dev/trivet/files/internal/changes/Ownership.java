@@ -2,6 +2,7 @@ package dev.trivet.files.internal.changes;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import dev.trivet.files.internal.callers.Caller;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -13,7 +14,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,7 @@ public final class Ownership {
   /** Holds back new changes of some inodes, while the earlier ones are written back. */
   public final class Pause implements AutoCloseable {
     private final LongPredicate inodes;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CountDownLatch ended = new CountDownLatch(1);
 
     private Pause(LongPredicate inodes) {
       this.inodes = inodes;
@@ -40,7 +41,12 @@ public final class Ownership {
     @Override
     public void close() {
       pause = null;
-      ended.complete(null);
+      ended.countDown();
+    }
+
+    private boolean awaitEnd() throws InterruptedException {
+      ended.await();
+      return true;
     }
   }
 
@@ -116,7 +122,7 @@ public final class Ownership {
   public void awaitUnpaused(long inode) {
     Pause current = pause;
     if (current != null && current.inodes.test(inode)) {
-      throw MetadataCache.retryAfter(current.ended::join);
+      throw MetadataCache.retryAfter(() -> Caller.await(current::awaitEnd));
     }
   }
 

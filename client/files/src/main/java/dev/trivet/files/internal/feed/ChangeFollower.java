@@ -3,6 +3,7 @@ package dev.trivet.files.internal.feed;
 import static java.util.Objects.requireNonNull;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.files.internal.callers.Caller;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -136,13 +137,12 @@ public final class ChangeFollower {
 
   /**
    * Reads metadata, and applies the changes that lead up to it. Waits if another mount has to
-   * return the inode.
+   * return the inode, but no longer than the {@link Caller} does.
    */
   public ReadSharedResponse read(ReadSharedRequest.Builder request) {
+    request.setSessionId(cluster.sessionId()).setAfter(applied);
     ReadSharedResponse response =
-        cluster.call(
-            SharedMountsGrpc.getReadSharedMethod(),
-            request.setSessionId(cluster.sessionId()).setAfter(applied).build());
+        Caller.await(() -> cluster.call(SharedMountsGrpc.getReadSharedMethod(), request.build()));
     applyFully(response.getFeed());
     if (wasDelegated) {
       // An owner's writes are not in the feed, and a late read-ahead may have followed its offer.
@@ -223,14 +223,24 @@ public final class ChangeFollower {
     applied = change.getPosition();
   }
 
-  /** Waits until no other mount can serve what this mount's changes up to a position outdated. */
+  /**
+   * Waits until no other mount can serve what this mount's changes up to a position outdated, but
+   * no longer than the {@link Caller} does.
+   */
   public void awaitSeenByOthers(long position) {
+    if (seenByOthers < position) {
+      var unused = Caller.await(() -> awaitAcknowledgements(position));
+    }
+  }
+
+  private long awaitAcknowledgements(long position) {
     while (seenByOthers < position) {
       if (cluster.isOver()) {
         throw ErrorCode.SESSION_EXPIRED.exception();
       }
       await(() -> seenByOthers >= position, RETRY);
     }
+    return seenByOthers;
   }
 
   /** Waits until a change of another mount follows the given one, but no longer than the limit. */

@@ -49,10 +49,12 @@ public final class ReplacedFiles {
     }
     long inode = target.getInode();
     files.open(inode);
+    boolean isHeld = false;
     try {
       change.run();
+      isHeld = attributes.get(inode).getLinks() == 0 && held.add(inode);
     } finally {
-      if (attributes.get(inode).getLinks() > 0 || !held.add(inode)) {
+      if (!isHeld) {
         files.close(inode);
       }
     }

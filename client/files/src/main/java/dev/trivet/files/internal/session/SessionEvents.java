@@ -2,6 +2,8 @@ package dev.trivet.files.internal.session;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.posix.internal.DelegationRules;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.client.internal.session.SessionListener;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
@@ -63,6 +65,9 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
   @Override
   public void retrying(String method, TrivetException error) {
     LOG.debug(getMarker("SessionCalls.is-tried-again"), "retrying {}", method, error);
+    if (DelegationRules.isNotReturned(error)) {
+      Caller.recallContinues();
+    }
   }
 
   @Override

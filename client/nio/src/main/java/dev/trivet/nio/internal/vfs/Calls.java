@@ -3,6 +3,8 @@ package dev.trivet.nio.internal.vfs;
 import static com.google.common.base.Preconditions.checkState;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.util.HashSet;
+import dev.trivet.files.internal.callers.Caller;
 import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
@@ -28,11 +30,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A call whose caller has left is abandoned. If it has not begun, it never does. If it has, and
  * may change something, no later call begins until it has ended: otherwise it could overwrite their
- * work. Thread-safe.
+ * work. It ends at once if it waits for another mount.
+ *
+ * <p>A call that waits for another mount for long is <em>set aside</em>, so that another can run in
+ * its place. Thread-safe.
  */
 final class Calls {
   private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
   private static final int MAX_RUNNING = 32;
+  private static final int MAX_ASIDE = 256;
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** Programs clean up with the interrupt status set, and that works on a local disk. */
   private static final long INTERRUPT_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -64,6 +71,10 @@ final class Calls {
   @GuardedBy("this") private final Set<Call<?>> queued = new LinkedHashSet<>();
 
   @GuardedBy("this") private int running;
+
+  /** The running calls that are set aside. */
+  @GuardedBy("this")
+  private final Set<Caller> aside = new HashSet<>();
 
   /** The running changes that are abandoned. */
   @GuardedBy("this") private int abandonedChanges;
@@ -97,12 +108,15 @@ final class Calls {
   }
 
   /** Not with the future's methods, which make a fork-join pool start threads or run other work. */
-  private static boolean awaitEnd(Call<?> call, Duration timeout) {
+  private boolean awaitEnd(Call<?> call, Duration timeout) {
     long began = System.nanoTime();
     long limit = TimeUnit.NANOSECONDS.convert(timeout);
     boolean isInterrupted = false;
     for (long waited = 0; !call.result.isDone() && waited < limit; ) {
-      LockSupport.parkNanos(call, limit - waited);
+      LockSupport.parkNanos(call, Math.min(limit - waited, CHECK_NANOS));
+      if (call.waits.isWaitingLong()) {
+        maybeSetAside(call);
+      }
       waited = System.nanoTime() - began;
       if (Thread.interrupted()) {
         isInterrupted = true;
@@ -117,13 +131,29 @@ final class Calls {
     return call.result.isDone();
   }
 
+  /**
+   * Beyond the limit, a call keeps its place. It fails only when recalls are overdue, because no
+   * file could otherwise be used for as long as they last.
+   */
+  private synchronized void maybeSetAside(Call<?> call) {
+    if (call.result.isDone() || aside.contains(call.waits)) {
+      return;
+    }
+    if (aside.size() < MAX_ASIDE) {
+      aside.add(call.waits);
+      startQueued();
+    } else if (call.waits.isBehindRecall() && aside.stream().anyMatch(Caller::isOverdue)) {
+      call.waits.leave();
+    }
+  }
+
   private synchronized void submit(Call<?> call) {
     queued.add(call);
     startQueued();
   }
 
   @GuardedBy("this") private void startQueued() {
-    while (running < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
+    while (running - aside.size() < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
       Call<?> call = queued.iterator().next();
       queued.remove(call);
       THREADS.execute(call);
@@ -140,6 +170,9 @@ final class Calls {
       return false;
     }
     call.isAbandoned = true;
+    if (call.kind == Kind.QUERY || call.kind == Kind.CHANGE) {
+      call.waits.leave();
+    }
     if (!queued.contains(call)) {
       abandonedChanges += call.kind == Kind.QUERY ? 0 : 1;
     } else if (call.kind != Kind.RELEASE) {
@@ -150,6 +183,7 @@ final class Calls {
 
   private synchronized void ended(Call<?> call) {
     running--;
+    aside.remove(call.waits);
     if (call.isAbandoned && call.kind != Kind.QUERY) {
       abandonedChanges--;
     }
@@ -160,6 +194,7 @@ final class Calls {
   private final class Call<T extends @Nullable Object> implements Runnable {
     final Kind kind;
     final CompletableFuture<T> result = new CompletableFuture<>();
+    final Caller waits = new Caller();
 
     /** Set under the monitor of {@link Calls}, and only before the result. */
     volatile boolean isAbandoned;
@@ -174,10 +209,19 @@ final class Calls {
       this.undo = undo;
     }
 
+    private T runTask() throws IOException, InterruptedException {
+      waits.serve();
+      try {
+        return task.run(() -> isAbandoned);
+      } finally {
+        Caller.served();
+      }
+    }
+
     @Override
     public void run() {
       try {
-        T value = task.run(() -> isAbandoned);
+        T value = runTask();
         synchronized (Calls.this) {
           result.complete(value);
         }

@@ -1,5 +1,7 @@
 package dev.trivet.nio.internal.vfs;
 
+import java.util.ArrayList;
+import dev.trivet.files.internal.callers.Caller;
 import com.google.common.util.concurrent.Striped;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -192,13 +194,21 @@ public final class Volume {
 
   /** Runs an action as the only change of some inodes. Such actions must not be nested. */
   <T extends @Nullable Object> T exclusively(List<Long> inodes, Supplier<T> action) {
-    Iterable<Lock> locks = inodeLocks.bulkGet(inodes);
-    locks.forEach(Lock::lock);
+    List<Lock> taken = new ArrayList<>(inodes.size());
     try {
+      for (Lock lock : inodeLocks.bulkGet(inodes)) {
+        // Its holder may be waiting for another mount.
+        taken.add(lock.tryLock() ? lock : Caller.await(() -> take(lock)));
+      }
       return action.get();
     } finally {
-      locks.forEach(Lock::unlock);
+      taken.forEach(Lock::unlock);
     }
+  }
+
+  private static Lock take(Lock lock) throws InterruptedException {
+    lock.lockInterruptibly();
+    return lock;
   }
 
   /** Changes an inode's content or attributes, and reports that. */
