@@ -69,6 +69,7 @@ final class DelegatingMounts implements AutoCloseable {
           beforeMutate.accept(request);
           return request;
         };
+    channel.beforeUpdate = account::updating;
     channel.response =
         response -> {
           if (response instanceof ChangeFeed feed && isDelayed(feed)) {

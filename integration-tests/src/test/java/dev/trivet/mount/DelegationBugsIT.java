@@ -13,6 +13,7 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +55,11 @@ final class DelegationBugsIT {
 
   @Test
   void aReturnThatOvertakesAWriteIsFound() throws Exception {
-    replaceCall(FILES + "sharing.Returns", "flushAll", (code, _) -> code.pop2());
+    ClassDesc map = ConstantDescs.CD_Map;
+    replaceCall(
+        FILES + "sharing.Returns",
+        "startFlush",
+        (code, _) -> code.pop2().invokestatic(map, "of", MethodTypeDesc.of(map), true));
 
     assertFound(Scenario.RECALL, DelegationInvariant.RETURN_FOLLOWS_CHANGES);
   }

@@ -35,6 +35,7 @@ final class DelegationModelIT {
     GRANT,
     RECALL,
     CROSSING_RECALLS,
+    STALLED_JOURNAL,
     DEAD_OWNER,
     ENDED_OWNER
   }
@@ -107,6 +108,7 @@ final class DelegationModelIT {
       case GRANT -> scenarios.grant(one, other) && mounts.monitor.claims() > 0;
       case RECALL -> scenarios.recall(one, other, 10) && scenarios.recall(other, one, 300_000);
       case CROSSING_RECALLS -> scenarios.crossRecalls(one, other);
+      case STALLED_JOURNAL -> scenarios.stall(one, other);
       case DEAD_OWNER -> scenarios.killOwner(one, other, 2, /* lapses= */ true);
       case ENDED_OWNER -> scenarios.killOwner(one, other, 2, /* lapses= */ false);
     };

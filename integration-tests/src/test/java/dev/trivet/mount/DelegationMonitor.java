@@ -13,6 +13,7 @@ import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.sharing.ChangeFeed;
+import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.OwnChange;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import java.util.List;
@@ -70,6 +71,12 @@ final class DelegationMonitor {
               .forEach(inode -> reportUnowned(operation, inode));
         }
       }
+    }
+
+    /** A return beside the queue counts from the moment at which it is sent. */
+    synchronized void updating(MountUpdate update) {
+      removeReturned(owned, Operation.newBuilder().setReturnInodes(update.getReturned()).build());
+      update.getKeptList().forEach(inode -> grant(inode, 1));
     }
 
     private void reportUnowned(Operation operation, long inode) {

@@ -110,7 +110,7 @@ final class DelegationProgram {
   private void disturb() {
     List<SharingMount> others = new ArrayList<>(mounts.all());
     SharingMount one = others.remove(random.nextInt(others.size()));
-    switch (random.nextInt(others.isEmpty() ? 3 : 9)) {
+    switch (random.nextInt(others.isEmpty() ? 3 : 10)) {
       case 0 -> mounts.skip(null);
       case 1 -> {
         mounts.node.setSharing(mounts.volume, Sharing.SHARING_STRICT);
@@ -126,6 +126,7 @@ final class DelegationProgram {
         forget(one);
       }
       case 7 -> unmount(one);
+      case 8 -> scenarios.stall(one, pick(others));
       default -> {
         others.forEach(this::unmount);
         Awaitility.await().until(one.shared::isAlone);

@@ -4,13 +4,17 @@ import static dev.trivet.mount.DelegationInvariant.AGREES_WITH_MODEL;
 import static dev.trivet.mount.DelegationInvariant.ENDS_BY_RETURN_OR_REPLAY;
 import static dev.trivet.mount.DelegationInvariant.RESPONDS_ONLY_WITH_LEASE;
 import static dev.trivet.mount.DelegationInvariant.RETURN_FOLLOWS_CHANGES;
+import static dev.trivet.mount.InProcessMounts.assertFails;
 import static dev.trivet.mount.InProcessMounts.bytes;
 import static dev.trivet.mount.InProcessMounts.inBackground;
 import static dev.trivet.mount.TestMount.name;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Rename;
 import java.time.Duration;
@@ -67,6 +71,42 @@ final class DelegationScenarios {
     enter(reader, directory);
     assertThat(reader.content("file")).as("%s", RETURN_FOLLOWS_CHANGES).isEqualTo(bytes(size));
     owner.close(file);
+    return isOwned;
+  }
+
+  /**
+   * An owner's journal has no space for a write that it has accepted. Another mount reads that
+   * file, and one whose changes are committed.
+   */
+  boolean stall(SharingMount owner, SharingMount reader) {
+    String directory = enterNew(owner);
+    owner.put("stored", bytes(1));
+    long file = owner.create("late", true);
+    owner.run(FileSystem::syncAll);
+    mounts.beforeMutate =
+        request -> {
+          if (request.getOperationsList().stream()
+              .anyMatch(each -> each.getIsDelegated() && each.getWrite().getInode() == file)) {
+            throw FaultyChannel.rejected(ErrorCode.NO_SPACE);
+          }
+        };
+    boolean isOwned = write(owner, file, 0, bytes(2));
+    if (isOwned) {
+      enter(reader, directory);
+      assertFails(ErrorCode.NO_SPACE, () -> reader.content("late"));
+      assertThat(reader.content("stored")).as("%s", AGREES_WITH_MODEL).isEqualTo(bytes(1));
+    }
+    mounts.beforeMutate = _ -> {};
+    await()
+        .ignoreException(TrivetException.class)
+        .untilAsserted(() -> owner.run(FileSystem::syncAll));
+    owner.close(file);
+    enter(reader, directory);
+    byte[] content =
+        await()
+            .ignoreException(TrivetException.class)
+            .until(() -> reader.content("late"), _ -> true);
+    assertThat(content).as("%s", RETURN_FOLLOWS_CHANGES).isEqualTo(bytes(2));
     return isOwned;
   }
 

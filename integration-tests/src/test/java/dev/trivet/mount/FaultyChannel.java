@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.SessionResponse;
+import dev.trivet.proto.sharing.MountUpdate;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class FaultyChannel extends Channel {
   /** Runs on the caller's thread before a Mutate is sent; may block, and change the request. */
   volatile UnaryOperator<MutateRequest> beforeMutate = request -> request;
+
+  /** Runs on the caller's thread before an UpdateMount is sent. */
+  volatile Consumer<MountUpdate> beforeUpdate = _ -> {};
 
   /** Gets the name of a method before each call, and may block. Null lets the call through. */
   volatile Function<String, @Nullable ErrorCode> rejection = _ -> null;
@@ -40,6 +45,9 @@ final class FaultyChannel extends Channel {
   /** Whether the cluster appears to be at feature level 1. */
   volatile boolean isLegacy;
 
+  /** If false, uploads and fsyncs get faults too. Must be set before the mount is opened. */
+  volatile boolean hasFrames = true;
+
   private final Channel real;
   private final Queue<String> calls = new ConcurrentLinkedQueue<>();
   private final Queue<MutateRequest> mutations = new ConcurrentLinkedQueue<>();
@@ -50,7 +58,14 @@ final class FaultyChannel extends Channel {
 
   /** This channel with the client's framed connections, which get no faults. */
   Channel withFrames() {
-    return Objects.requireNonNull(FrameClient.of(real)).attachTo(this);
+    return hasFrames ? Objects.requireNonNull(FrameClient.of(real)).attachTo(this) : this;
+  }
+
+  /** The failure of a call that a node has rejected. */
+  static RuntimeException rejected(ErrorCode code) {
+    Metadata trailers = new Metadata();
+    trailers.put(StatusMapper.ERROR, code.name());
+    return Status.FAILED_PRECONDITION.asRuntimeException(trailers);
   }
 
   /** The names of the methods that were called. */
@@ -78,9 +93,7 @@ final class FaultyChannel extends Channel {
     calls.add(name);
     ErrorCode code = rejection.apply(name);
     if (code != null) {
-      Metadata trailers = new Metadata();
-      trailers.put(StatusMapper.ERROR, code.name());
-      throw Status.FAILED_PRECONDITION.asRuntimeException(trailers);
+      throw rejected(code);
     }
     return new ForwardingClientCall.SimpleForwardingClientCall<>(real.newCall(method, options)) {
       @Override
@@ -90,6 +103,9 @@ final class FaultyChannel extends Channel {
 
       @Override
       public void sendMessage(Q request) {
+        if (request instanceof MountUpdate update) {
+          beforeUpdate.accept(update);
+        }
         super.sendMessage(request instanceof MutateRequest each ? cast(sent(each)) : request);
       }
     };

@@ -47,8 +47,31 @@ final class DelegationEncodingTest {
     assertThat(FeatureLevel.requiredBy(command(text).build())).isEqualTo(FeatureLevel.LARGE_DATA);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          920d0852060a0408021003 | update_mount { returned { ranges { start: 2 end: 3 } } }
+          920d085a060a0408021001 | update_mount { stalls { inodes { inode: 2 cause: STALL_CAUSE_NO_SPACE } } }
+          920d03620102 | update_mount { kept: 2 }
+          920d026802 | update_mount { lock_wait_ended: 2 }
+          920d042a022a00 | update_mount { locks { awaited {} } }
+          """)
+  void aCommandKeepsItsBytesAndNeedsLevelEight(String golden, String text) {
+    assertBytes(golden, text, Command.class);
+    assertThat(FeatureLevel.requiredBy(command(text).build())).isEqualTo(FeatureLevel.VERSION_0_5);
+  }
+
   @Test
   void theNewFieldsOfRowsKeepTheirBytes() {
+    assertBytes(
+        "0a098202063a04080210024208080110021a002003",
+        """
+        mounts { ownership { stalled { inode: 2 cause: STALL_CAUSE_QUOTA_EXCEEDED } } }
+        lock_waiters { session_id: 1 inode: 2 range {} turn_end_millis: 3 }
+        """,
+        VolumeMounts.class);
     assertBytes(
         "0a16f00101f8010182020d080110021a01032004280130013801",
         """

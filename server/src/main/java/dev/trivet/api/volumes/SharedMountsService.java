@@ -1,9 +1,9 @@
 package dev.trivet.api.volumes;
 
-import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;

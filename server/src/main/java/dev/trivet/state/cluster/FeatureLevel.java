@@ -11,6 +11,7 @@ import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RaiseFeatureLevel;
 import dev.trivet.proto.sharing.LockRange;
+import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Rows;
@@ -76,6 +77,9 @@ public final class FeatureLevel {
         || command.getObject().getConfigureBucket().getKind() == BucketConfig.Kind.NOTIFICATION) {
       return LARGE_DATA;
     }
+    if (concernsStallsOrLockQueue(command.getUpdateMount())) {
+      return VERSION_0_5;
+    }
     if (concernsDelegations(command)) {
       return LARGE_DATA;
     }
@@ -136,6 +140,14 @@ public final class FeatureLevel {
       case JOURNAL -> REPLICATED_JOURNAL;
       default -> 0;
     };
+  }
+
+  private static boolean concernsStallsOrLockQueue(MountUpdate update) {
+    return update.hasStalls()
+        || update.hasReturned()
+        || update.getKeptCount() > 0
+        || update.getLocks().hasAwaited()
+        || update.getLockWaitEnded() != 0;
   }
 
   private static boolean concernsDelegations(Command command) {

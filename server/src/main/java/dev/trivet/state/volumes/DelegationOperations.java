@@ -14,6 +14,7 @@ import dev.trivet.proto.log.InodeRecordOrBuilder;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.OwnershipOrBuilder;
+import dev.trivet.proto.sharing.StallCause;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.sharing.ChangeRecorder;
 import dev.trivet.state.volumes.sharing.Delegations;
@@ -52,7 +53,7 @@ final class DelegationOperations {
     return result.build();
   }
 
-  private static void giveBack(Delegations delegations, ReturnInodes operation) {
+  static void giveBack(Delegations delegations, ReturnInodes operation) {
     requireFew(operation.getRangesCount(), "ranges can be returned");
     delegations.giveBack(operation.getRangesList());
   }
@@ -106,16 +107,21 @@ final class DelegationOperations {
     SessionRecord session =
         Objects.requireNonNull(VolumeQueries.session(context.rows(), sessionId));
     MountTable mounts = new MountTable(context, session.getVolumeId());
-    OwnershipOrBuilder owner =
-        mounts.delegations(sessionId).recall(DelegationRules.delegatedInode(rejection));
+    long inode = DelegationRules.delegatedInode(rejection);
+    OwnershipOrBuilder owner = mounts.delegations(sessionId).recall(inode);
     mounts.save();
     if (mounts.mount(sessionId).getCanDelegate()) {
       return Mutations.refuse(rejection);
     }
     // An older mount repeats the command. It owns nothing, so no return can queue behind that.
-    return owner != null && owner.getIsStalled()
-        ? Mutations.refuse(Delegations.stalled())
-        : EntryContext.refuse(ErrorCode.TOO_MANY_REQUESTS, ErrorCode.INODE_DELEGATED.text());
+    StallCause cause = owner == null ? null : Delegations.stallOf(owner, inode);
+    if (owner != null && owner.getIsStalled()) {
+      cause = StallCause.STALL_CAUSE_NO_SPACE;
+    }
+    // It would take an internal error for an unknown outcome, and end its session.
+    return cause == null || cause == StallCause.STALL_CAUSE_UNSPECIFIED
+        ? EntryContext.refuse(ErrorCode.TOO_MANY_REQUESTS, ErrorCode.INODE_DELEGATED.text())
+        : Mutations.refuse(Delegations.stalled(cause));
   }
 
   static void requireFew(int count, String what) {

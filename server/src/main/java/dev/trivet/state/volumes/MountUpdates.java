@@ -19,8 +19,8 @@ import java.util.List;
 
 /**
  * Applies the updates that a mount of a shared volume reports: the changes that it has seen, the
- * unlinked files that it no longer needs, its locks, the inodes that it recalls, and whether it
- * works alone. Commands are idempotent.
+ * unlinked files that it no longer needs, its locks, the inodes that it recalls or cannot return,
+ * and whether it works alone. Commands are idempotent.
  */
 public final class MountUpdates {
   private MountUpdates() {}
@@ -36,6 +36,9 @@ public final class MountUpdates {
       MountTable mounts = new MountTable(context, session.getVolumeId());
       acknowledge(mounts, command);
       updateDelegations(mounts.delegations(session.getSessionId()), command);
+      if (command.getLockWaitEnded() != 0) {
+        LockTable.endWait(mounts, session.getSessionId(), command.getLockWaitEnded());
+      }
       if (command.getPublish()) {
         PrivateInodes.publishFor(mounts, session.getSessionId());
       }
@@ -63,6 +66,11 @@ public final class MountUpdates {
     command.getRecallList().forEach(delegations::recall);
     if (command.getReturnState() == ReturnState.RETURN_STATE_STALLED) {
       delegations.noteProgress(/* isStalled= */ true);
+    }
+    if (command.hasStalls()) {
+      DelegationOperations.requireFew(
+          command.getStalls().getInodesCount(), "inodes can be stalled");
+      delegations.reportStalls(command.getStalls().getInodesList());
     }
   }
 
@@ -109,8 +117,14 @@ public final class MountUpdates {
       MountUpdateResult.Builder result = MountUpdateResult.newBuilder();
       if (command.hasLocks()) {
         LockTable.update(context, session, mounts, command.getLocks(), result);
+      } else if (command.hasReturned()) {
+        Delegations delegations = mounts.delegations(session.getSessionId());
+        DelegationOperations.giveBack(delegations, command.getReturned());
+        delegations.noteProgress(/* isStalled= */ false);
       } else {
+        requireKeepable(context, session, mounts, command);
         setAlone(context, session, mounts, command.getAlone());
+        mounts.delegations(session.getSessionId()).keep(command.getKeptList());
       }
       result
           .setPosition(mounts.row().getPosition())
@@ -119,6 +133,26 @@ public final class MountUpdates {
       mount.setLastSequence(command.getSequence()).setLastResult(result);
     }
     return mount.getLastResult();
+  }
+
+  private static void requireKeepable(
+      EntryContext context, SessionRecord session, MountTable mounts, MountUpdate command) {
+    if (command.getKeptCount() == 0) {
+      return;
+    }
+    DelegationOperations.requireFew(command.getKeptCount(), "inodes can be kept");
+    long id = session.getSessionId();
+    if (command.getAlone() || !mounts.isAlone(id) || !mounts.mount(id).getCanDelegate()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "only a mount that can delegate and stops being alone can keep inodes");
+    }
+    long end = VolumeQueries.volumeOf(context.rows(), session).getNextInode();
+    for (long inode : command.getKeptList()) {
+      if (inode <= 0 || inode >= end) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "there is no inode " + Long.toUnsignedString(inode) + " yet");
+      }
+    }
   }
 
   private static void setAlone(

@@ -28,6 +28,7 @@ import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.mount.posix.PosixAcl;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
+import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.CopyRange;
@@ -235,6 +236,9 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public Attributes link(Link link) {
+    if (sharing != null && sharing.isReplacedOften(link.getParent(), link.getName())) {
+      sharing.release(link.getInode());
+    }
     return names.link(link);
   }
 
@@ -250,18 +254,35 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public void rename(Rename rename) {
-    if (sharing != null) {
-      sharing.beforeRename(rename);
-    }
+    beforeRename(rename);
     replaced.rename(rename);
   }
 
   @Override
   public void rename(Rename rename, MakeNode whiteout) {
-    if (sharing != null) {
-      sharing.beforeRename(rename);
-    }
+    beforeRename(rename);
     replaced.rename(rename, whiteout);
+  }
+
+  private void beforeRename(Rename rename) {
+    if (sharing == null) {
+      return;
+    }
+    if (sharing.isReplacedOften(rename.getNewParent(), rename.getNewName())) {
+      release(rename.getOldParent(), rename.getOldName());
+    }
+    if (rename.getFlags() == NameRules.EXCHANGE
+        && sharing.isReplacedOften(rename.getOldParent(), rename.getOldName())) {
+      release(rename.getNewParent(), rename.getNewName());
+    }
+    sharing.beforeRename(rename);
+  }
+
+  private void release(long parent, ByteString name) {
+    Attributes moved = lookup(parent, name);
+    if (moved != null) {
+      sharing().release(moved.getInode());
+    }
   }
 
   @Override

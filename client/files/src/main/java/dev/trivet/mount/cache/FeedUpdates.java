@@ -14,7 +14,8 @@ import java.util.Set;
  *
  * <p>The feed says what each name has become, so names stay current. Of attributes it says only
  * that they have changed. They are then kept with the last position at which they were right, for
- * the calls that began before it. A call therefore ends even if every response is overtaken.
+ * the calls that began before it. A call therefore ends even if every response is overtaken. For a
+ * name that gets new inodes meanwhile, see {@link OvertakenLookups}.
  */
 final class FeedUpdates {
   private static final int MAX_RECENT_BYTES = 64 << 10;

@@ -39,7 +39,8 @@ final class Loader {
   private final LongSupplier committedSequence;
 
   /** For the requests in flight: the committed sequence number when each was sent, and a count. */
-  @GuardedBy("lock") private final NavigableMap<Long, Integer> requests = new TreeMap<>();
+  @GuardedBy("lock")
+  private final NavigableMap<Long, Integer> requests = new TreeMap<>();
 
   Loader(
       Object lock,
@@ -122,6 +123,22 @@ final class Loader {
             addIfAbsent(parent, name, response.getAttributes());
           }
           return response.hasAttributes();
+        });
+  }
+
+  /** Reads a name together with its inode. The result must include this mount's own changes. */
+  void loadOvertaken(Inode parent, ByteString name, OvertakenLookups.Lookup lookup) {
+    load(
+        about(parent.number()).setName(name),
+        (response, readAt, settled) -> {
+          if (response.hasAttributes()) {
+            feed.merge(response.getAttributes(), readAt, settled);
+          }
+          if (parent.sequence <= settled) {
+            lookup.found = response.getAttributes().getInode();
+            lookup.readAt = readAt;
+          }
+          return lookup;
         });
   }
 

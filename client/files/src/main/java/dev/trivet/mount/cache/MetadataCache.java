@@ -41,6 +41,9 @@ public final class MetadataCache {
   /** The running body may use what was right at this position of the feed, or later. */
   private long neededPosition;
 
+  /** Of the running body. */
+  private OvertakenLookups overtaken = new OvertakenLookups();
+
   private long lastProposal;
 
   /**
@@ -84,11 +87,14 @@ public final class MetadataCache {
   public <T extends @Nullable Object> T run(Supplier<T> body) {
     assert LockOrder.mayTake(LockRank.CACHE);
     long began = Long.MAX_VALUE;
+    OvertakenLookups lookups = new OvertakenLookups();
     while (true) {
       try {
         synchronized (this) {
           began = Math.min(began, feed.position());
           neededPosition = began;
+          overtaken = lookups;
+          lookups.isUsed = false;
           T result = body.get();
           trim();
           return result;
@@ -185,6 +191,10 @@ public final class MetadataCache {
    * Repeats the run until an inode {@link #isSettled}. The rest of the body sees nothing outdated.
    */
   public void requireSettled(Inode inode) {
+    if (overtaken.isUsed) {
+      overtaken.clear();
+      throw new CacheMiss(() -> {});
+    }
     neededPosition = feed.position();
     if (!isSettled(inode)) {
       long proposed = inode.proposedSequence;
@@ -265,19 +275,37 @@ public final class MetadataCache {
     long number = entry.value.inode();
     Inode inode = entries.inode(number);
     if (inode == null || inode.validUntil < neededPosition) {
-      // If another mount has removed the inode, the response also brings the change of its name.
-      throw missingInode(
-          number,
-          () -> {
-            if (hasName(parent.number(), name, number)) {
-              throw gone(number);
-            }
-          });
+      return findOvertaken(parent, name, number);
     }
     if (inode.isDirectory()) {
       inode.directory().parent = parent.number();
     }
     return inode;
+  }
+
+  /** For a name whose inode is not cached: what it referred to earlier in this run, or a miss. */
+  private @Nullable Inode findOvertaken(Inode parent, ByteString name, long number) {
+    OvertakenLookups.Lookup lookup = overtaken.of(parent, name);
+    if (lookup.readAt >= neededPosition) {
+      Inode found = entries.inode(lookup.found);
+      if (lookup.found == 0 || (found != null && found.validUntil >= neededPosition)) {
+        overtaken.isUsed = true;
+        return found;
+      }
+    }
+    boolean isReplaced = lookup.missed != 0 && lookup.missed != number;
+    lookup.missed = number;
+    if (isReplaced) {
+      throw miss(parent, () -> loader.loadOvertaken(parent, name, lookup));
+    }
+    // If another mount has removed the inode, the response also brings the change of its name.
+    throw missingInode(
+        number,
+        () -> {
+          if (hasName(parent.number(), name, number)) {
+            throw gone(number);
+          }
+        });
   }
 
   /** The inode of a listed name, if the name still refers to it and both are cached. */

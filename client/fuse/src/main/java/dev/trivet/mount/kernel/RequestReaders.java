@@ -3,21 +3,21 @@ package dev.trivet.mount.kernel;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.jspecify.annotations.Nullable;
-import java.util.HashMap;
-import java.util.Map;
-import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.memory.Budget;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -345,7 +345,8 @@ final class RequestReaders {
     lock.lock();
     try {
       long leftNanos = IDLE_LIMIT.toNanos();
-      boolean isSurplus = (takeBack(reader) && readers.size() > 1) || (reader.isIdle && reading > 0);
+      boolean isSurplus =
+          (takeBack(reader) && readers.size() > 1) || (reader.isIdle && reading > 0);
       reader.isIdle = false;
       while (state != State.STOPPED && !isSurplus) {
         if (state == State.RUNNING && reading < MAX_READING && bytes.tryAdd(LARGEST_BYTES)) {

@@ -1,7 +1,7 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.callers.Caller;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,7 +37,8 @@ final class RunningRequests {
   /**
    * @param release sends the error
    */
-  private record Running(Runnable release, long unique, int opcode, int pid, long beganNanos, Caller caller) {}
+  private record Running(
+      Runnable release, long unique, int opcode, int pid, long beganNanos, Caller caller) {}
 
   private final BooleanSupplier isStalled;
   private final Semaphore checkNow = new Semaphore(0);
@@ -74,7 +75,9 @@ final class RunningRequests {
       // Programs retry after EINTR, which is wrong for a change of names that may still be made.
       Runnable release =
           () -> request.abandon(Opcode.changesNames(opcode) ? Errno.EIO : Errno.EINTR);
-      running.put(unique, new Running(release, unique, opcode, request.pid(), System.nanoTime(), request.caller()));
+      running.put(
+          unique,
+          new Running(release, unique, opcode, request.pid(), System.nanoTime(), request.caller()));
       if (interrupted.contains(unique)) {
         checkNow.release();
       }
@@ -95,7 +98,8 @@ final class RunningRequests {
 
   /** As {@link KernelChannel#watch}. */
   synchronized void watchDeferred(long unique, int pid, Runnable release) {
-    deferred.put(unique, new Running(release, unique, Opcode.SETLKW, pid, System.nanoTime(), new Caller()));
+    deferred.put(
+        unique, new Running(release, unique, Opcode.SETLKW, pid, System.nanoTime(), new Caller()));
   }
 
   synchronized void endDeferred(long unique) {

@@ -1,12 +1,16 @@
 package dev.trivet.mount.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.files.internal.callers.Caller;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +39,34 @@ final class RunningRequestsTest {
     } finally {
       watcher.interrupt();
     }
+  }
+
+  @Test
+  void anInterruptedRequestIsAbandonedOnceItsRecallIsOverdue() throws Exception {
+    RunningRequests running = new RunningRequests(() -> false);
+    Thread watcher = Thread.ofPlatform().start(running::watch);
+    try (RequestFile lookup = request(Opcode.LOOKUP, 2)) {
+      running.interrupt(2);
+      assertThat(running.begin(lookup.request())).isTrue();
+      Caller caller = lookup.request().caller();
+      caller.serve();
+
+      assertThatThrownBy(() -> Caller.await(() -> waitUntilInterrupted(caller)))
+          .hasMessage("stopped waiting for another mount");
+
+      assertThat(Thread.interrupted()).isFalse();
+      await().ignoreExceptions().until(() -> lookup.errno() == Errno.EINTR);
+    } finally {
+      Caller.served();
+      watcher.interrupt();
+    }
+  }
+
+  private static boolean waitUntilInterrupted(Caller caller) throws InterruptedException {
+    while (!caller.isOverdue()) {
+      Caller.recallContinues();
+    }
+    return new CountDownLatch(1).await(1, TimeUnit.MINUTES);
   }
 
   private RequestFile request(int opcode, long unique) throws Exception {

@@ -8,11 +8,15 @@ import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.sharing.MountOrBuilder;
 import dev.trivet.proto.sharing.Ownership;
 import dev.trivet.proto.sharing.OwnershipOrBuilder;
+import dev.trivet.proto.sharing.StallCause;
+import dev.trivet.proto.sharing.StalledInode;
 import dev.trivet.proto.sharing.VolumeMountsOrBuilder;
 import dev.trivet.state.volumes.sharing.DelegationTable.Holder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * when the other mounts have dropped it from their caches.
  *
  * <p>Invariants: only its owner's return or the end of that session frees an inode; a mount has an
- * {@link Ownership} exactly while it owns or has offered a number; it owns all that are recalled.
+ * {@link Ownership} exactly while it owns or has offered a number; it owns all that are recalled or
+ * stalled.
  */
 @Internal
 public final class Delegations {
@@ -55,9 +60,26 @@ public final class Delegations {
     return mounts.getMountsOrBuilderList().stream().anyMatch(MountOrBuilder::hasOwnership);
   }
 
-  /** The failure of a call that waits for a stalled owner. */
-  public static TrivetException stalled() {
-    return ErrorCode.NO_SPACE.exception("another mount has no space for its changes of this file");
+  /** The failure of a call that needs a stalled inode. */
+  public static TrivetException stalled(StallCause cause) {
+    String noSpace = "another mount has no space for its changes of this file";
+    return switch (cause) {
+      case STALL_CAUSE_NO_SPACE -> ErrorCode.NO_SPACE.exception(noSpace);
+      case STALL_CAUSE_QUOTA_EXCEEDED -> ErrorCode.QUOTA_EXCEEDED.exception(noSpace);
+      case STALL_CAUSE_UNSPECIFIED, UNRECOGNIZED ->
+          ErrorCode.INTERNAL.exception(
+              "another mount has failed to store its changes of this file; see its log");
+    };
+  }
+
+  /** Why an owner has reported that it cannot return an inode; null if it has not. */
+  public static @Nullable StallCause stallOf(OwnershipOrBuilder owner, long inode) {
+    for (StalledInode stalled : owner.getStalledList()) {
+      if (stalled.getInode() == inode) {
+        return stalled.getCause();
+      }
+    }
+    return null;
   }
 
   public boolean owns(long inode) {
@@ -92,8 +114,11 @@ public final class Delegations {
       return null;
     }
     Ownership.Builder owner = other.ownership();
+    boolean isBeingRetried =
+        stallOf(owner, inode) != null && !mounts.mount(holder.sessionId()).getIsLapsed();
     // A caller that finds the list full asks again.
-    if (owner.getRecalledCount() < DelegationRules.MAX_AT_ONCE
+    if (!isBeingRetried
+        && owner.getRecalledCount() < DelegationRules.MAX_AT_ONCE
         && !owner.getRecalledList().contains(inode)) {
       owner.addRecalled(inode);
     }
@@ -182,6 +207,19 @@ public final class Delegations {
     afterRelease();
   }
 
+  /**
+   * Grants existing inodes to a mount that has just stopped being alone. No other mount has used
+   * them, so they need no offer. The mount must own nothing, so that there is room for them.
+   */
+  public void keep(List<Long> inodes) {
+    for (long inode : inodes) {
+      if (table.holder(inode) == null) {
+        table.grant(sessionId, inode, inode + 1);
+        var _ = ownership();
+      }
+    }
+  }
+
   /** Frees all that the mount owns, has offered or has reserved. */
   public void giveBackAll() {
     if (mounts.mount(sessionId).hasOwnership()) {
@@ -201,7 +239,28 @@ public final class Delegations {
   private void afterRelease() {
     List<Long> stillOwned = ownership().getRecalledList().stream().filter(this::owns).toList();
     ownership().clearRecalled().addAllRecalled(stillOwned);
+    setStalled(ownership().getStalledList());
     clearIfEmpty();
+  }
+
+  /**
+   * Records the inodes that the mount cannot return. They leave its recalls, so that they take no
+   * room from those that it can serve.
+   */
+  public void reportStalls(List<StalledInode> stalled) {
+    if (mounts.mount(sessionId).hasOwnership()) {
+      noteProgress(/* isStalled= */ false);
+      setStalled(stalled);
+      Set<Long> numbers = new TreeSet<>(stalled.stream().map(StalledInode::getInode).toList());
+      List<Long> others =
+          ownership().getRecalledList().stream().filter(inode -> !numbers.contains(inode)).toList();
+      ownership().clearRecalled().addAllRecalled(others);
+    }
+  }
+
+  private void setStalled(List<StalledInode> stalled) {
+    List<StalledInode> owned = stalled.stream().filter(each -> owns(each.getInode())).toList();
+    ownership().clearStalled().addAllStalled(owned);
   }
 
   /** The mount has shown that it is working, so the time for its returns starts again. */
@@ -218,7 +277,7 @@ public final class Delegations {
   public boolean admitRenewal() {
     OwnershipOrBuilder own = mounts.mount(sessionId).getOwnershipOrBuilder();
     int late = own.getLateRenewals();
-    if (own.getRecalledCount() > 0) {
+    if (own.getRecalledCount() > 0 || own.getStalledCount() > 0) {
       ownership().setLateRenewals(late + 1);
     }
     return late < MAX_LATE_RENEWALS;

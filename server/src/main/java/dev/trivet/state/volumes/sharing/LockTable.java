@@ -1,10 +1,12 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.FileLocks;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.LockUpdate;
+import dev.trivet.proto.sharing.LockWaiter;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountUpdateResult;
 import dev.trivet.state.entry.EntryContext;
@@ -12,6 +14,8 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,12 +56,60 @@ public final class LockTable {
           write(context, key, held.toBuilder().setIsAwaited(true));
         }
         result.setConflict(conflict);
+        enterQueue(session, mounts, update);
         return;
       }
     }
-    if (!update.getIsTest()) {
-      result.setWasAwaited(replace(context, session, mounts, update));
+    if (update.getIsTest()) {
+      return;
     }
+    LockWaiter earlier = update.hasAwaited() ? earlier(context, session, mounts, update) : null;
+    if (earlier == null) {
+      result.setWasAwaited(replace(context, session, mounts, update));
+    } else {
+      result.setConflict(earlier.getRange()).setGaveWay(true);
+      enterQueue(session, mounts, update);
+    }
+  }
+
+  private static void enterQueue(SessionRecord session, MountTable mounts, LockUpdate update) {
+    if (update.hasAwaited() && !update.getIsTest()) {
+      new LockQueue(mounts).enter(session.getSessionId(), update.getInode(), update.getAwaited());
+    }
+  }
+
+  /** The waiter to which an update must give way; null if there is none. */
+  private static @Nullable LockWaiter earlier(
+      EntryContext context, SessionRecord session, MountTable mounts, LockUpdate update) {
+    LockQueue queue = new LockQueue(mounts);
+    if (!queue.hasOtherWaiter(session.getSessionId(), update.getInode())) {
+      return null;
+    }
+    Map<Long, FileLocks> held = new TreeMap<>();
+    for (Mount mount : mounts.row().getMountsList()) {
+      if (mount.getLockedFiles() > 0) {
+        long id = mount.getSessionId();
+        held.put(id, read(context, key(session.getVolumeId(), id, update.getInode())));
+      }
+    }
+    return queue.before(
+        session.getSessionId(),
+        update.getInode(),
+        waiter -> conflicts(waiter.getRange(), update.getAwaited()) && isFree(held, waiter));
+  }
+
+  /** Whether no other mount holds a lock in a waiter's way. */
+  private static boolean isFree(Map<Long, FileLocks> held, LockWaiter waiter) {
+    return held.entrySet().stream()
+        .filter(holder -> holder.getKey() != waiter.getSessionId())
+        .flatMap(holder -> holder.getValue().getRangesList().stream())
+        .noneMatch(range -> conflicts(range, waiter.getRange()));
+  }
+
+  /** Gives up a mount's place among the waiters for a file. The caller saves the mounts. */
+  @Internal
+  public static void endWait(MountTable mounts, long sessionId, long inode) {
+    new LockQueue(mounts).leave(sessionId, inode);
   }
 
   /** Whether a session holds a lock that prevents another one's update. */
@@ -82,13 +134,24 @@ public final class LockTable {
           "a mount can lock at most " + MAX_LOCKED_FILES + " files");
     }
     mount.setLockedFiles(lockedFiles);
+    LockQueue queue = new LockQueue(mounts);
+    if (update.hasAwaited()) {
+      queue.leave(session.getSessionId(), update.getInode());
+    }
     if (update.getRangesCount() > 0) {
-      write(context, key, FileLocks.newBuilder().addAllRanges(update.getRangesList()));
+      // A mount that has given way to this one has met no lock that it could mark.
+      boolean isAwaited =
+          update.hasAwaited() && queue.hasOtherWaiter(session.getSessionId(), update.getInode());
+      write(
+          context,
+          key,
+          FileLocks.newBuilder().addAllRanges(update.getRangesList()).setIsAwaited(isAwaited));
     } else if (before.getRangesCount() > 0) {
       context.rows().delete(Table.FILE_LOCK, key);
     }
     if (before.getIsAwaited()) {
       mounts.row().setUnlocks(mounts.row().getUnlocks() + 1);
+      queue.startTurns(update.getInode());
     }
     return before.getIsAwaited();
   }
@@ -107,15 +170,19 @@ public final class LockTable {
   private static @Nullable LockRange conflict(FileLocks held, LockUpdate update) {
     for (LockRange other : held.getRangesList()) {
       for (LockRange wanted : update.getRangesList()) {
-        if (other.getIsFlock() == wanted.getIsFlock()
-            && (other.getIsExclusive() || wanted.getIsExclusive())
-            && other.getStart() <= wanted.getEnd()
-            && wanted.getStart() <= other.getEnd()) {
+        if (conflicts(other, wanted)) {
           return other;
         }
       }
     }
     return null;
+  }
+
+  private static boolean conflicts(LockRange one, LockRange other) {
+    return one.getIsFlock() == other.getIsFlock()
+        && (one.getIsExclusive() || other.getIsExclusive())
+        && one.getStart() <= other.getEnd()
+        && other.getStart() <= one.getEnd();
   }
 
   private static void requireForm(LockUpdate update) {

@@ -86,6 +86,7 @@ public final class MountTable {
   /** Takes a mount off the volume, with its locks and delegations. */
   public void remove(long sessionId) {
     delegations(sessionId).giveBackAll();
+    new LockQueue(this).leaveAll(sessionId);
     if (mount(sessionId).getLockedFiles() > 0) {
       LockTable.dropAll(context, volume, sessionId);
       row.setUnlocks(row.getUnlocks() + 1);

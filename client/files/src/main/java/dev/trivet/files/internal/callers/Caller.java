@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The program behind one call, for the waits that depend on another mount. Such a wait can last for
  * hours, so it must end when the program has left, and its thread must not count as busy.
  *
- * <p>The front end {@linkplain #serve binds} a caller to the thread of the call, and watches it from
- * another one. The file system passes each such wait to {@link #await}. The thread is interrupted
- * only in there, because an interrupt in a commit would fence the session. Thread-safe.
+ * <p>The front end {@linkplain #serve binds} a caller to the thread of the call, and watches it
+ * from another one. The file system passes each such wait to {@link #await}. The thread is
+ * interrupted only in there, because an interrupt in a commit would fence the session. Thread-safe.
  */
 public final class Caller {
   private static final ThreadLocal<Caller> CURRENT = new ThreadLocal<>();

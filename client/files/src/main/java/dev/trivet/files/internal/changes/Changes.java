@@ -53,6 +53,7 @@ public final class Changes {
   private final StoredFiles store;
   private final Ownership ownership;
   private final Orphans orphans;
+  private final ReplacedNames replacedNames;
   private final SyncCounts syncs;
   private volatile boolean isWriteBehind;
 
@@ -67,6 +68,7 @@ public final class Changes {
     this.store = store;
     this.ownership = store.ownership();
     this.orphans = new Orphans(store.cluster()::nanoTime);
+    this.replacedNames = new ReplacedNames(store.cluster()::nanoTime);
     this.syncs = syncs;
   }
 
@@ -80,6 +82,10 @@ public final class Changes {
 
   public Orphans orphans() {
     return orphans;
+  }
+
+  public ReplacedNames replacedNames() {
+    return replacedNames;
   }
 
   /** The mount's last known status; empty on an exclusive volume. */

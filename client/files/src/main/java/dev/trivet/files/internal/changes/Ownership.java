@@ -2,18 +2,20 @@ package dev.trivet.files.internal.changes;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import dev.trivet.files.internal.callers.Caller;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.cache.MetadataCache;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -30,17 +32,19 @@ public final class Ownership {
   private static final int MAX_ACTIVE = 8192;
 
   /** Holds back new changes of some inodes, while the earlier ones are written back. */
-  public final class Pause implements AutoCloseable {
+  public static final class Pause implements AutoCloseable {
     private final LongPredicate inodes;
+    private final Runnable end;
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    private Pause(LongPredicate inodes) {
+    private Pause(LongPredicate inodes, Runnable end) {
       this.inodes = inodes;
+      this.end = end;
     }
 
     @Override
     public void close() {
-      pause = null;
+      end.run();
       ended.countDown();
     }
 
@@ -53,19 +57,27 @@ public final class Ownership {
   private volatile boolean ownsAll;
   private volatile @Nullable Pause pause;
 
+  /** By inode. */
+  private final Map<Long, Pause> singlePauses = new ConcurrentHashMap<>();
+
   /** All ranges are half-open. */
-  @GuardedBy("this") private final RangeSet<Long> delegated = TreeRangeSet.create();
+  @GuardedBy("this")
+  private final RangeSet<Long> delegated = TreeRangeSet.create();
 
   /** When each delegated inode was last changed, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Long> usedNanos = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Long, Long> usedNanos = new LinkedHashMap<>();
 
   /** The time of the last {@link #tick}, which saves reading a clock for every change. */
-  @GuardedBy("this") private long nowNanos;
+  @GuardedBy("this")
+  private long nowNanos;
 
   /** The reserved numbers that no inode has yet. */
-  @GuardedBy("this") private long nextNumber;
+  @GuardedBy("this")
+  private long nextNumber;
 
-  @GuardedBy("this") private long endNumber;
+  @GuardedBy("this")
+  private long endNumber;
 
   public Ownership(boolean ownsAll) {
     this.ownsAll = ownsAll;
@@ -91,37 +103,55 @@ public final class Ownership {
   /** Whether an inode is owned, and not about to be given up. */
   public boolean keeps(long inode) {
     // In this order, because ownership ends before the pause does.
+    return pauseOf(inode) == null && owns(inode);
+  }
+
+  /** In this order, because the pause of one inode begins within the other kind. */
+  private @Nullable Pause pauseOf(long inode) {
     Pause current = pause;
-    return (current == null || !current.inodes.test(inode)) && owns(inode);
+    if (current != null && current.inodes.test(inode)) {
+      return current;
+    }
+    return ownsAll ? null : singlePauses.get(inode);
   }
 
   /**
    * Also ends all delegations and the reservation, as the cluster does. Everything must be paused
    * and committed.
+   *
+   * @param kept the inodes that are delegated to the mount afterwards
    */
-  public synchronized void setOwnsAll(boolean ownsAll) {
+  public synchronized void setOwnsAll(boolean ownsAll, Collection<Long> kept) {
     checkState(pause != null, "ownership changes while calls are running");
     this.ownsAll = ownsAll;
     delegated.clear();
     usedNanos.clear();
     nextNumber = endNumber;
+    kept.forEach(this::add);
   }
 
   /**
-   * One pause exists at a time. A change that is running holds the cache's lock until it is
+   * One such pause exists at a time. A change that is running holds the cache's lock until it is
    * buffered or in the journal.
    */
   public synchronized Pause pause(LongPredicate inodes) {
     checkState(pause == null, "two threads give up ownership");
-    Pause begun = new Pause(inodes);
+    Pause begun = new Pause(inodes, () -> pause = null);
     pause = begun;
+    return begun;
+  }
+
+  /** Lets a paused inode stay so when the others go on. */
+  public Pause pauseOne(long inode) {
+    Pause begun = new Pause(each -> each == inode, () -> singlePauses.remove(inode));
+    checkState(singlePauses.putIfAbsent(inode, begun) == null, "inode %s is paused twice", inode);
     return begun;
   }
 
   /** Repeats the cache's run if the inode is paused. Number 0 is paused only with all others. */
   public void awaitUnpaused(long inode) {
-    Pause current = pause;
-    if (current != null && current.inodes.test(inode)) {
+    Pause current = pauseOf(inode);
+    if (current != null) {
       throw MetadataCache.retryAfter(() -> Caller.await(current::awaitEnd));
     }
   }

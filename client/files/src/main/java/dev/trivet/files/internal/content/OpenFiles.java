@@ -301,11 +301,18 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
    */
   public void flushAll(LongPredicate inodes) {
     Futures.join(
-        CompletableFuture.allOf(
-            unclean().stream()
-                .filter(file -> inodes.test(file.number()))
-                .map(OpenFile::flush)
-                .toArray(CompletableFuture<?>[]::new)));
+        CompletableFuture.allOf(startFlush(inodes).values().toArray(CompletableFuture<?>[]::new)));
+  }
+
+  /** Starts to write back some files. Returns the result of {@link OpenFile#flush} by inode. */
+  public Map<Long, CompletableFuture<Void>> startFlush(LongPredicate inodes) {
+    Map<Long, CompletableFuture<Void>> started = new HashMap<>();
+    for (OpenFile file : unclean()) {
+      if (inodes.test(file.number())) {
+        started.put(file.number(), file.flush());
+      }
+    }
+    return started;
   }
 
   /** Starts to write back the unowned files that were dirty in the previous round too. */

@@ -3,10 +3,10 @@ package dev.trivet.files.internal.feed;
 import static java.util.Objects.requireNonNull;
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.files.internal.callers.Caller;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.files.internal.session.Cluster;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;

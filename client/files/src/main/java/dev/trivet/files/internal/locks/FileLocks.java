@@ -55,6 +55,9 @@ public final class FileLocks {
    */
   private static final int MAX_CLOSING_CHECKS = 1500;
 
+  /** A mount that has given way asks again after this time, in case the other never comes. */
+  private static final Duration GAVE_WAY_RETRY = Duration.ofMillis(250);
+
   private static final Duration CLOSING_CHECK = Duration.ofMillis(20);
 
   /** Serializes the changes of some files' locks. */
@@ -62,6 +65,9 @@ public final class FileLocks {
     final ReentrantLock lock = LockOrder.newLock(LockRank.FILE_LOCKS);
     final AtomicLong changes = new AtomicLong();
     volatile long yieldsUntilNanos = System.nanoTime();
+
+    /** Counts the requests that gave way to an earlier waiter of another mount. */
+    final AtomicLong givenWay = new AtomicLong();
   }
 
   private final ChangeFollower follower;
@@ -180,11 +186,16 @@ public final class FileLocks {
     while (true) {
       TimeUnit.NANOSECONDS.sleep(stripe.yieldsUntilNanos - System.nanoTime());
       long seen = events(stripe);
+      long givenWay = stripe.givenWay.get();
       if (attempt(inode, wanted, true, isAbandoned)) {
         return true;
       }
+      long checks =
+          stripe.givenWay.get() == givenWay
+              ? Long.MAX_VALUE
+              : GAVE_WAY_RETRY.toMillis() / CANCELLATION_CHECK_MILLIS;
       synchronized (this) {
-        while (events(stripe) == seen && !isCancelled.getAsBoolean()) {
+        for (; checks > 0 && events(stripe) == seen && !isCancelled.getAsBoolean(); checks--) {
           wait(CANCELLATION_CHECK_MILLIS);
         }
       }
@@ -192,6 +203,11 @@ public final class FileLocks {
         return false;
       }
     }
+  }
+
+  /** Gives up the place that a cancelled {@link #lock} has among the waiters of other mounts. */
+  public void endWait(long inode) {
+    stored.endWait(inode);
   }
 
   /** Rises whenever a lock of the stripe may have become free. */
@@ -411,6 +427,9 @@ public final class FileLocks {
       long inode, List<ProcessLock> after, @Nullable ProcessLock wanted, boolean waits) {
     List<ProcessLock> before = locks(inode);
     LockUpdate.Builder update = update(inode, after).setWaits(waits);
+    if (waits && wanted != null && stored.hasQueue()) {
+      update.setAwaited(memory.published(inode, wanted.range()));
+    }
     boolean isNewFile = before.isEmpty() && !after.isEmpty();
     if (update.getRangesCount() > MAX_RANGES || (isNewFile && !fileSlots.tryAcquire())) {
       throw new ErrnoException(Errno.ENOLCK);
@@ -422,7 +441,9 @@ public final class FileLocks {
     }
     if (result.hasConflict()) {
       fileSlots.release(isNewFile ? 1 : 0);
-      if (wanted != null) {
+      if (result.getGaveWay()) {
+        stripe(inode).givenWay.incrementAndGet();
+      } else if (wanted != null) {
         memory.conflicted(inode, wanted, new ProcessLock(0, 0, 0, result.getConflict()), waits);
       }
       return false;

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StoredLocks {
   private static final Logger LOG = LoggerFactory.getLogger(StoredLocks.class);
+  private static final int QUEUE_LEVEL = 8;
 
   private final Changes changes;
   private final OpenFiles files;
@@ -40,6 +41,17 @@ final class StoredLocks {
 
   boolean isLocal(long inode) {
     return changes.ownership().keeps(inode) && !contains(inode);
+  }
+
+  /** Whether the cluster serves waiting mounts in order. */
+  boolean hasQueue() {
+    return changes.featureLevel() >= QUEUE_LEVEL;
+  }
+
+  void endWait(long inode) {
+    if (hasQueue() && !isLocal(inode)) {
+      updates.send(MountUpdate.newBuilder().setLockWaitEnded(inode));
+    }
   }
 
   void clear() {

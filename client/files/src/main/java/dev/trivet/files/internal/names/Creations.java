@@ -50,6 +50,8 @@ record Creations(
     if (node.getUnnamed()) {
       Inode inode = cache.add(made);
       cache.changed(inode, sequence);
+      // The cluster reads the directory, so its return must not overtake this entry.
+      cache.changed(parent, sequence);
       OpenFile file = files.track(inode);
       file.handles++;
       file.isLinkable = true;
@@ -66,9 +68,12 @@ record Creations(
   private Decision propose(MakeNode node, Inode parent, boolean isForWriting) {
     boolean mayOwn = changes.status().getMayOwn();
     boolean isDirectory = (node.getMode() & Modes.TYPE_BITS) == Modes.DIRECTORY;
+    boolean isWanted =
+        (isDirectory || isForWriting)
+            && !changes.replacedNames().contains(parent.number(), node.getName());
     MakeNode.Builder make =
         node.toBuilder()
-            .setDelegate(mayOwn && (isDirectory || isForWriting))
+            .setDelegate(mayOwn && isWanted)
             .setMayBePrivate(!mayOwn && changes.featureLevel() >= PRIVATE_INODES_LEVEL);
     return changes.propose(Operation.newBuilder().setMakeNode(make), parent);
   }

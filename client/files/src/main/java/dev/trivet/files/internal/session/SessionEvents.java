@@ -2,13 +2,13 @@ package dev.trivet.files.internal.session;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.posix.internal.DelegationRules;
-import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.client.internal.session.SessionListener;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.data.DataPath;
+import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.sharing.SharedMountsGrpc;

@@ -60,14 +60,18 @@ final class Grants {
   private final Semaphore wakeUps = new Semaphore(0);
 
   /** By inode, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Streak> streaks = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Long, Streak> streaks = new LinkedHashMap<>();
 
-  @GuardedBy("this") private final Set<Long> wanted = new LinkedHashSet<>();
+  @GuardedBy("this")
+  private final Set<Long> wanted = new LinkedHashSet<>();
 
   /** A directory that is wanted with its descendants; 0 if none is. */
-  @GuardedBy("this") private long wantedTree;
+  @GuardedBy("this")
+  private long wantedTree;
 
   private volatile long resumesNanos;
+  private volatile boolean isReturnFailing;
 
   Grants(Changes changes) {
     this.cluster = changes.store().cluster();
@@ -84,6 +88,11 @@ final class Grants {
   /** Appends no offer or claim for some time. */
   void suspend(Duration time) {
     resumesNanos = cluster.nanoTime() + time.toNanos();
+  }
+
+  /** While a return is failing, no offer or claim is appended. Needs the cache's lock. */
+  void setReturnFailing(boolean isFailing) {
+    isReturnFailing = isFailing;
   }
 
   /** Gets every change of the feed. */
@@ -190,6 +199,7 @@ final class Grants {
     boolean mayAsk =
         changes.status().getMayOwn()
             && !changes.ownership().ownsAll()
+            && !isReturnFailing
             && cluster.nanoTime() - resumesNanos >= 0;
     return mayAsk ? changes.propose(request) : Decision.ACCEPTED;
   }

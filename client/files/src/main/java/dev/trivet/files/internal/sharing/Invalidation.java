@@ -19,6 +19,7 @@ record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, Front
         .getOrphansList()
         .forEach(inode -> parts.changes().orphans().add(inode, change.getPosition()));
     parts.cache().apply(change);
+    parts.changes().replacedNames().observe(change.getNamesList());
     grants.observe(change);
     if (change.getIsOwn()) {
       return;

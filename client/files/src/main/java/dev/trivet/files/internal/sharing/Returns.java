@@ -4,23 +4,29 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Ownership;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
+import dev.trivet.mount.journal.Futures;
+import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.sharing.MountUpdate;
-import dev.trivet.proto.sharing.ReturnState;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A call of this mount may be waiting for another mount's return, holding a request thread and
  * locks of the kernel. So nothing here waits for a call, for the front end or for another mount.
- * Thread-safe.
+ * Nor does a return wait for the write-back of another inode. Thread-safe.
  */
 final class Returns {
   private static final Logger LOG = LoggerFactory.getLogger(Returns.class);
@@ -56,6 +62,12 @@ final class Returns {
   @GuardedBy("lock")
   private long nextIdleNanos;
 
+  /** Whether a return was appended since the last step. Written under the lock. */
+  private volatile boolean hasAppended;
+
+  @GuardedBy("lock")
+  private final UnfinishedReturns unfinished;
+
   Returns(Parts parts, Acknowledger acknowledger, Grants grants) {
     this.parts = parts;
     this.changes = parts.changes();
@@ -63,6 +75,7 @@ final class Returns {
     this.acknowledger = acknowledger;
     this.grants = grants;
     this.newFiles = new NewFiles(parts.cluster()::nanoTime);
+    this.unfinished = new UnfinishedReturns(parts, grants);
     this.nextIdleNanos = parts.cluster().nanoTime();
     ownership.tick(nextIdleNanos);
   }
@@ -78,8 +91,23 @@ final class Returns {
     return changes.status().getMountCount() == 1 && !parts.cluster().isReadOnly();
   }
 
-  /** Waits briefly, and does what is due. */
-  void step() throws InterruptedException {
+  /** Does what is due until the session is over. */
+  void run() throws InterruptedException {
+    try {
+      while (!parts.cluster().isOver()) {
+        step();
+      }
+    } finally {
+      lock.lock();
+      try {
+        unfinished.abandonWriteBacks();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  private void step() throws InterruptedException {
     if (wakeUps.tryAcquire(CHECK.toNanos(), TimeUnit.NANOSECONDS)) {
       wakeUps.drainPermits();
     }
@@ -93,12 +121,6 @@ final class Returns {
           getMarker("SharedMount.switch-failed"),
           "failed to commit all writes before a change of the volume's mounts or owners; retrying",
           e);
-      if (changes.status().getRecalledCount() > 0
-          && (e.code() == ErrorCode.NO_SPACE || e.code() == ErrorCode.QUOTA_EXCEEDED)) {
-        parts
-            .updates()
-            .send(MountUpdate.newBuilder().setReturnState(ReturnState.RETURN_STATE_STALLED));
-      }
       Thread.sleep(RETRY);
     }
   }
@@ -108,19 +130,15 @@ final class Returns {
     try {
       long now = parts.cluster().nanoTime();
       ownership.tick(now);
+      List<Long> recalled = changes.status().getRecalledList();
       if (ownership.ownsAll()) {
         if (!isOnlyWriter()) {
           share();
         }
-      } else if (isOnlyWriter()) {
+      } else if (isOnlyWriter() && recalled.isEmpty() && unfinished.isEmpty()) {
         becomeAlone();
-      } else if (changes.status().getRecalledCount() > 0) {
-        returnRecalled(changes.status().getRecalledList());
-      } else if (!changes.status().getMayOwn()) {
-        giveUp(ownership.delegated());
-      } else if (now - nextIdleNanos >= 0) {
-        nextIdleNanos = now + IDLE_INTERVAL.toNanos();
-        giveUp(idle(IDLE));
+      } else {
+        returnDue(recalled, now);
       }
     } finally {
       lock.unlock();
@@ -128,19 +146,42 @@ final class Returns {
   }
 
   @GuardedBy("lock")
-  private void returnRecalled(List<Long> recalled) {
+  private void returnDue(List<Long> recalled, long now) {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
       // The return is in the journal already, or the response with the grant is still under way.
-      changes.drain();
+      var unused = unfinished.tryDrain();
     }
-    List<Long> owned = recalled.stream().filter(ownership::owns).toList();
-    if (!owned.isEmpty()) {
-      RangeSet<Long> inodes = idle(IDLE_AT_RECALL);
-      owned.forEach(inode -> inodes.add(Ownership.rangeOf(inode)));
-      giveUp(inodes);
+    unfinished.finishWriteBacks(
+        inode -> appendJournaled(ImmutableRangeSet.of(Ownership.rangeOf(inode))));
+    RangeSet<Long> due = due(recalled, now);
+    if (!due.isEmpty()) {
+      appendReturn(due);
     }
+    List<Long> awaited =
+        Stream.concat(recalled.stream(), unfinished.stalled().stream()).distinct().toList();
+    if (hasAppended || !awaited.stream().allMatch(ownership::owns)) {
+      hasAppended = false;
+      unfinished.commitReturns(awaited);
+    }
+    unfinished.report(recalled);
+  }
+
+  @GuardedBy("lock")
+  private RangeSet<Long> due(List<Long> recalled, long now) {
+    RangeSet<Long> due = TreeRangeSet.create();
+    recalled.stream().filter(ownership::owns).forEach(inode -> due.add(Ownership.rangeOf(inode)));
+    if (!changes.status().getMayOwn()) {
+      due.addAll(ownership.delegated());
+    } else if (!due.isEmpty()) {
+      due.addAll(idle(IDLE_AT_RECALL));
+    } else if (now - nextIdleNanos >= 0) {
+      nextIdleNanos = now + IDLE_INTERVAL.toNanos();
+      due.addAll(idle(IDLE));
+    }
+    unfinished.adjust(due);
+    return due;
   }
 
   /** Leaves out files with buffered writes, whose upload could delay or fail the return. */
@@ -164,13 +205,31 @@ final class Returns {
       return;
     }
     try {
-      if (!ownership.ownsAll()) {
-        appendReturn(ImmutableRangeSet.of(Ownership.rangeOf(inode)));
-      }
+      appendReturnOf(inode);
     } finally {
       lock.unlock();
     }
     changes.drain();
+  }
+
+  /** Appends the return of an inode, if it is delegated. */
+  void returnEarly(long inode) {
+    if (ownership.ownsAll() || !ownership.owns(inode)) {
+      return;
+    }
+    lock.lock();
+    try {
+      appendReturnOf(inode);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void appendReturnOf(long inode) {
+    if (!ownership.ownsAll() && !unfinished.isWritingBack(inode)) {
+      appendReturn(ImmutableRangeSet.of(Ownership.rangeOf(inode)));
+    }
   }
 
   /** Returns all delegations, including those whose grant is in the journal. */
@@ -178,28 +237,45 @@ final class Returns {
     lock.lock();
     try {
       changes.drain();
-      giveUp(ownership.delegated());
+      RangeSet<Long> inodes = ownership.delegated();
+      if (!inodes.isEmpty()) {
+        whilePaused(inodes::contains, () -> appendJournaled(inodes));
+        changes.drain();
+      }
     } finally {
       lock.unlock();
     }
   }
 
+  /**
+   * Appends the return of those inodes whose changes are in the journal without a wait. The others
+   * become unfinished.
+   */
   @GuardedBy("lock")
-  private void giveUp(RangeSet<Long> inodes) {
-    if (!inodes.isEmpty()) {
-      appendReturn(inodes);
-      changes.drain();
+  private void appendReturn(RangeSet<Long> inodes) {
+    RangeSet<Long> journaled = TreeRangeSet.create(inodes);
+    Ownership.Pause pause = ownership.pause(inodes::contains);
+    try (pause) {
+      Map<Long, CompletableFuture<Void>> flushes =
+          parts.files().startFlush(inode -> inodes.contains(inode) && ownership.owns(inode));
+      for (Map.Entry<Long, CompletableFuture<Void>> flush : flushes.entrySet()) {
+        if (flush.getValue().state() != Future.State.SUCCESS) {
+          journaled.remove(Ownership.rangeOf(flush.getKey()));
+          unfinished.writingBack(flush.getKey(), flush.getValue());
+          var unused = flush.getValue().whenComplete((result, failure) -> wakeUps.release());
+        }
+      }
+      appendJournaled(journaled);
     }
   }
 
-  @GuardedBy("lock")
-  private void appendReturn(RangeSet<Long> inodes) {
-    whilePaused(
-        inodes::contains,
-        () -> {
-          publishLocks(inodes::contains);
-          changes.returnInodes(inodes.asRanges());
-        });
+  /** The inodes must be paused, with all their changes in the journal. */
+  private void appendJournaled(RangeSet<Long> inodes) {
+    if (!inodes.isEmpty()) {
+      publishLocks(inodes::contains);
+      changes.returnInodes(inodes.asRanges());
+      hasAppended = true;
+    }
   }
 
   /**
@@ -223,15 +299,53 @@ final class Returns {
 
   /** The new mount waits until this has ended. */
   private void share() {
-    whilePaused(
-        inode -> true,
-        () -> {
-          changes.drain();
-          publishLocks(inode -> true);
-          setOwnsAll(false);
-          parts.leases().revokeAll(parts.follower().applied() + 1);
-          parts.updates().request(MountUpdate.newBuilder().setAlone(false));
-        });
+    Ownership.Pause pause = ownership.pause(inode -> true);
+    try (pause) {
+      List<Long> kept = flushOrKeep();
+      changes.drain();
+      publishLocks(inode -> true);
+      while (!tryDisown(kept)) {
+        changes.drain();
+      }
+      parts.space().reset();
+      parts.leases().revokeAll(parts.follower().applied() + 1);
+      parts.updates().request(MountUpdate.newBuilder().setAlone(false).addAllKept(kept));
+    }
+  }
+
+  /** Writes back all files. Returns those that have failed, if they can stay as delegations. */
+  private List<Long> flushOrKeep() {
+    boolean mayKeep =
+        changes.status().getIsDelegated() && changes.featureLevel() >= DelegationRules.STALLS_LEVEL;
+    List<Long> kept = new ArrayList<>();
+    parts
+        .files()
+        .startFlush(inode -> true)
+        .forEach(
+            (inode, journaled) -> {
+              try {
+                Futures.join(journaled);
+              } catch (TrivetException e) {
+                if (!mayKeep || kept.size() == DelegationRules.MAX_AT_ONCE) {
+                  throw e;
+                }
+                kept.add(inode);
+              }
+            });
+    return kept;
+  }
+
+  /**
+   * Fails if a kept file has just joined the journal, with an entry that only a lone mount makes.
+   */
+  private boolean tryDisown(List<Long> kept) {
+    synchronized (parts.cache()) {
+      if (!kept.stream().allMatch(parts.cache()::isCommitted)) {
+        return false;
+      }
+      ownership.setOwnsAll(false, kept);
+      return true;
+    }
   }
 
   /**
@@ -258,15 +372,11 @@ final class Returns {
             .request(MountUpdate.newBuilder().setAcknowledged(applied).setAlone(true))
             .getIsAlone();
     if (isAlone) {
-      setOwnsAll(true);
+      synchronized (parts.cache()) {
+        ownership.setOwnsAll(true, List.of());
+      }
+      parts.space().reset();
     }
     return isAlone;
-  }
-
-  private void setOwnsAll(boolean ownsAll) {
-    synchronized (parts.cache()) {
-      ownership.setOwnsAll(ownsAll);
-    }
-    parts.space().reset();
   }
 }

@@ -110,7 +110,7 @@ public final class SharedVolume {
                 }));
     repeat("volume-acknowledger", acknowledger::step);
     repeat("volume-grants", grants::step);
-    repeat("volume-returns", returns::step);
+    repeat("volume-returns", returns::run);
     repeat(
         "volume-shared-write-back",
         () -> {
@@ -175,6 +175,17 @@ public final class SharedVolume {
       parts.leases().movingInto(rename.getNewParent());
       parts.leases().movingInto(rename.getOldParent());
     }
+  }
+
+  /** Whether an inode must be {@linkplain #release released} before it gets a name. */
+  public boolean isReplacedOften(long directory, ByteString name) {
+    return !parts.ownership().owns(directory)
+        && parts.changes().replacedNames().contains(directory, name);
+  }
+
+  /** Returns an inode if it is delegated. The return shares the command of the next proposal. */
+  public void release(long inode) {
+    returns.returnEarly(inode);
   }
 
   /** A regular file was created and opened. */

@@ -161,6 +161,17 @@ final class LockRequests {
         }
       }
     }
+    if (errno == Errno.EINTR) {
+      endWait(lock.getInode());
+    }
+  }
+
+  private void endWait(long inode) {
+    try {
+      locks.endWait(inode);
+    } catch (TrivetException _) {
+      // The mount is fenced, and its place ends with its session.
+    }
   }
 
   private int take(

@@ -3,14 +3,14 @@ package dev.trivet.nio.internal.vfs;
 import static com.google.common.base.Preconditions.checkState;
 import static org.slf4j.MarkerFactory.getMarker;
 
-import java.util.HashSet;
-import dev.trivet.files.internal.callers.Caller;
 import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.callers.Caller;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -68,16 +68,19 @@ final class Calls {
   }
 
   /** At most one for each waiting thread, open file and lock. */
-  @GuardedBy("this") private final Set<Call<?>> queued = new LinkedHashSet<>();
+  @GuardedBy("this")
+  private final Set<Call<?>> queued = new LinkedHashSet<>();
 
-  @GuardedBy("this") private int running;
+  @GuardedBy("this")
+  private int running;
 
   /** The running calls that are set aside. */
   @GuardedBy("this")
   private final Set<Caller> aside = new HashSet<>();
 
   /** The running changes that are abandoned. */
-  @GuardedBy("this") private int abandonedChanges;
+  @GuardedBy("this")
+  private int abandonedChanges;
 
   /**
    * Runs a task and returns its result, or throws what it threw.
@@ -152,7 +155,8 @@ final class Calls {
     startQueued();
   }
 
-  @GuardedBy("this") private void startQueued() {
+  @GuardedBy("this")
+  private void startQueued() {
     while (running - aside.size() < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
       Call<?> call = queued.iterator().next();
       queued.remove(call);

@@ -1,11 +1,10 @@
 package dev.trivet.nio.internal.vfs;
 
-import java.util.ArrayList;
-import dev.trivet.files.internal.callers.Caller;
 import com.google.common.util.concurrent.Striped;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.ReadOnlyFileSystemException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;

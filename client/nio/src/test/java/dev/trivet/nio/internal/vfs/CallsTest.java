@@ -2,14 +2,19 @@ package dev.trivet.nio.internal.vfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.callers.Caller;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -49,6 +54,40 @@ final class CallsTest {
     outage.countDown();
     run(Calls.Kind.QUERY, LONG, "later");
     assertThat(events).containsExactly("stalled", "later");
+  }
+
+  @Test
+  void beyondTheLimitCallsBehindAnOverdueRecallFailAndOthersGoOn() throws Exception {
+    int limit = 256;
+    int excess = 40;
+    AtomicInteger failed = new AtomicInteger();
+    List<Thread> callers = new ArrayList<>();
+    for (int i = 0; i < limit + excess; i++) {
+      callers.add(Thread.startVirtualThread(() -> failed.addAndGet(waitsInVain() ? 1 : 0)));
+    }
+    await().until(() -> failed.get() == excess);
+
+    run(Calls.Kind.CHANGE, LONG, "unrelated");
+
+    outage.countDown();
+    for (Thread caller : callers) {
+      caller.join();
+    }
+    assertThat(failed).hasValue(excess);
+    assertThat(events).hasSize(limit + 1).startsWith("unrelated");
+  }
+
+  private boolean waitsInVain() {
+    Caller.Wait<Boolean> recall =
+        () -> {
+          IntStream.range(0, 5).forEach(_ -> Caller.recallContinues());
+          return stall();
+        };
+    try {
+      return !calls.run(Calls.Kind.QUERY, LONG, _ -> Caller.await(recall), _ -> {});
+    } catch (IOException | TrivetException _) {
+      return true;
+    }
   }
 
   private boolean stall() throws InterruptedException {

@@ -12,6 +12,7 @@ import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
+import dev.trivet.proto.sharing.StallCause;
 import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -76,7 +77,8 @@ public final class SharedRead {
   /**
    * Runs a request's query.
    *
-   * @throws TrivetException NO_SPACE if it needs an inode of a stalled owner
+   * @throws TrivetException {@link Delegations#stalled} if it needs an inode that cannot be
+   *     returned
    */
   public Result read(ReadSharedRequest request) {
     if (foreignHolder(request.getInode()) != null) {
@@ -119,11 +121,15 @@ public final class SharedRead {
       Holder holder = Objects.requireNonNull(foreignHolder(inode));
       Mount mount = mount(holder.sessionId());
       List<Long> recalled = mount.getOwnership().getRecalledList();
+      StallCause cause = Delegations.stallOf(mount.getOwnership(), inode);
+      if (cause != null && !mount.getIsLapsed()) {
+        throw Delegations.stalled(cause);
+      }
       if (!holder.isOwner()
           || (recalled.size() < DelegationRules.MAX_AT_ONCE && !recalled.contains(inode))) {
         update.addRecall(inode);
       } else if (mount.getOwnership().getIsStalled() && !mount.getIsLapsed()) {
-        throw Delegations.stalled();
+        throw Delegations.stalled(StallCause.STALL_CAUSE_NO_SPACE);
       }
     }
     return new Blocked(update.getRecallCount() == 0 ? null : update.build());
