@@ -119,6 +119,7 @@ final class CiAreasIT {
             "JournalModelTest",
             "DelegationModelIT",
             "RestoreModelTest",
+            "MountSchedulesTest",
             "ReleasedDataIT")) {
       assertThat(inAreas).noneMatch(file -> file.endsWith("/" + guard + ".java"));
       assertThat(
