@@ -42,8 +42,7 @@ final class NodeExit {
   @SuppressWarnings("unused") // Only its size matters.
   private volatile byte @Nullable [] reserve = new byte[1 << 20];
 
-  @GuardedBy("this")
-  private boolean isAnnounced;
+  @GuardedBy("this") private boolean isAnnounced;
 
   private NodeExit(Duration closeLimit, LogOptions.Format format) {
     this.closeLimit = closeLimit;

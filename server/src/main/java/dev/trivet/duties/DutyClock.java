@@ -21,11 +21,9 @@ final class DutyClock {
   private final LongSupplier nanos;
   private final InstantSource wall;
 
-  @GuardedBy("this")
-  private long readNanos;
+  @GuardedBy("this") private long readNanos;
 
-  @GuardedBy("this")
-  private long runningNanos;
+  @GuardedBy("this") private long runningNanos;
 
   DutyClock(LongSupplier nanos, InstantSource wall) {
     this.nanos = nanos;

@@ -24,41 +24,30 @@ final class DutyHealth {
   private final Duty duty;
   private final DutyClock clock;
 
-  @GuardedBy("this")
-  private boolean isInStep;
+  @GuardedBy("this") private boolean isInStep;
 
-  @GuardedBy("this")
-  private boolean hasCrashed;
+  @GuardedBy("this") private boolean hasCrashed;
 
   /** The count of {@link Progress}, and the running time at which it was first seen. */
-  @GuardedBy("this")
-  private long progressCount;
+  @GuardedBy("this") private long progressCount;
 
-  @GuardedBy("this")
-  private long progressNanos;
+  @GuardedBy("this") private long progressNanos;
 
   /** The last success on the wall clock, or 0, and on the monotonic clock. */
-  @GuardedBy("this")
-  private long successMillis;
+  @GuardedBy("this") private long successMillis;
 
-  @GuardedBy("this")
-  private long successNanos;
+  @GuardedBy("this") private long successNanos;
 
-  @GuardedBy("this")
-  private long consecutiveFailures;
+  @GuardedBy("this") private long consecutiveFailures;
 
-  @GuardedBy("this")
-  private long totalFailures;
+  @GuardedBy("this") private long totalFailures;
 
-  @GuardedBy("this")
-  private String lastError = "";
+  @GuardedBy("this") private String lastError = "";
 
   /** The running time of the first failure since the last success or excuse. */
-  @GuardedBy("this")
-  private long failingSinceNanos = NEVER;
+  @GuardedBy("this") private long failingSinceNanos = NEVER;
 
-  @GuardedBy("this")
-  private boolean hasFailedTooLong;
+  @GuardedBy("this") private boolean hasFailedTooLong;
 
   DutyHealth(Duty duty, DutyClock clock) {
     this.duty = duty;
@@ -118,8 +107,7 @@ final class DutyHealth {
         .build();
   }
 
-  @GuardedBy("this")
-  private State state(long now) {
+  @GuardedBy("this") private State state(long now) {
     if (hasCrashed) {
       return State.CRASHED;
     }
@@ -132,8 +120,7 @@ final class DutyHealth {
     return isInStep ? State.RUNNING : State.IDLE;
   }
 
-  @GuardedBy("this")
-  private boolean isStalled(long now) {
+  @GuardedBy("this") private boolean isStalled(long now) {
     long count = duty.progress().count();
     if (count != progressCount) {
       progressCount = count;

@@ -9,8 +9,7 @@ import java.util.Set;
 public final class InodeSet {
   private static final int MAX_INODES = 65_536;
 
-  @GuardedBy("this")
-  private final Set<Long> inodes = new HashSet<>();
+  @GuardedBy("this") private final Set<Long> inodes = new HashSet<>();
 
   public synchronized void add(long inode) {
     if (inodes.size() < MAX_INODES) {

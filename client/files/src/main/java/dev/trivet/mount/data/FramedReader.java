@@ -34,8 +34,7 @@ final class FramedReader {
   private final LogPositions positions;
 
   /** Of the response to the last mutation. */
-  @GuardedBy("this")
-  private long lastIndex;
+  @GuardedBy("this") private long lastIndex;
 
   FramedReader(NearestCalls calls, long sessionId, LogPositions positions) {
     this.calls = calls;

@@ -15,25 +15,19 @@ final class LogPositions {
   private static final int SLOTS = 1024;
 
   /** Of the last change to the content of each slot's files. */
-  @GuardedBy("this")
-  private final long[] contentIndexes = new long[SLOTS];
+  @GuardedBy("this") private final long[] contentIndexes = new long[SLOTS];
 
-  @GuardedBy("this")
-  private final long[] contentVersions = new long[SLOTS];
+  @GuardedBy("this") private final long[] contentVersions = new long[SLOTS];
 
   /** Applies to every read: the last renewal, or the last change that may concern any file. */
-  @GuardedBy("this")
-  private long floorIndex;
+  @GuardedBy("this") private long floorIndex;
 
-  @GuardedBy("this")
-  private long floorVersion;
+  @GuardedBy("this") private long floorVersion;
 
-  @GuardedBy("this")
-  private long latestIndex;
+  @GuardedBy("this") private long latestIndex;
 
   /** Whether the last mutation may have been applied at an index that was not reported. */
-  @GuardedBy("this")
-  private boolean isIndexUnknown;
+  @GuardedBy("this") private boolean isIndexUnknown;
 
   /** The session was opened or renewed at this index. */
   synchronized void renewed(long index) {
@@ -90,15 +84,13 @@ final class LogPositions {
     return floorVersion + contentVersions[slot(inode)];
   }
 
-  @GuardedBy("this")
-  private void changed(long inode, long index) {
+  @GuardedBy("this") private void changed(long inode, long index) {
     int slot = slot(inode);
     contentIndexes[slot] = Math.max(contentIndexes[slot], index);
     contentVersions[slot]++;
   }
 
-  @GuardedBy("this")
-  private void changedAnything(long index) {
+  @GuardedBy("this") private void changedAnything(long index) {
     floorIndex = Math.max(floorIndex, index);
     floorVersion++;
   }

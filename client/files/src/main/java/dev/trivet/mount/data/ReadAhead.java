@@ -60,8 +60,7 @@ final class ReadAhead {
   private final Executor executor;
 
   /** By inode, least recently read first. The monitor also guards their fields. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Scan> scans = new LinkedHashMap<>(16, 0.75f, true);
+  @GuardedBy("this") private final SequencedMap<Long, Scan> scans = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * @param versions the content version of an inode
@@ -141,8 +140,7 @@ final class ReadAhead {
     return covering;
   }
 
-  @GuardedBy("this")
-  private void extend(long inode, Scan scan) {
+  @GuardedBy("this") private void extend(long inode, Scan scan) {
     if (scan.chunks.stream().anyMatch(chunk -> chunk.isLast)) {
       return;
     }
@@ -194,11 +192,9 @@ final class ReadAhead {
     private final CompletableFuture<Void> fetched = new CompletableFuture<>();
     private final ByteBuffer buffer;
 
-    @GuardedBy("this")
-    private int consumed;
+    @GuardedBy("this") private int consumed;
 
-    @GuardedBy("this")
-    private boolean isFreed;
+    @GuardedBy("this") private boolean isFreed;
 
     Chunk(long offset, ByteBuffer buffer) {
       this.offset = offset;

@@ -31,17 +31,13 @@ final class SliceCache {
 
   private final long maxBytes;
 
-  @GuardedBy("this")
-  private final NavigableMap<Key, Cached> windows = new TreeMap<>();
+  @GuardedBy("this") private final NavigableMap<Key, Cached> windows = new TreeMap<>();
 
-  @GuardedBy("this")
-  private final SequencedSet<Cached> byLastRead = new LinkedHashSet<>();
+  @GuardedBy("this") private final SequencedSet<Cached> byLastRead = new LinkedHashSet<>();
 
-  @GuardedBy("this")
-  private long bytes;
+  @GuardedBy("this") private long bytes;
 
-  @GuardedBy("this")
-  private long mounts;
+  @GuardedBy("this") private long mounts;
 
   /** A file of a mount. */
   record FileId(long mount, long inode) {}
@@ -165,15 +161,13 @@ final class SliceCache {
         .forEach(this::remove);
   }
 
-  @GuardedBy("this")
-  private Collection<Cached> overlapping(FileId file, long from, long to) {
+  @GuardedBy("this") private Collection<Cached> overlapping(FileId file, long from, long to) {
     return from < 0 || from >= to
         ? List.of()
         : windows.subMap(new Key(file, SliceWindow.startOf(from)), new Key(file, to)).values();
   }
 
-  @GuardedBy("this")
-  private Cached touch(Key key) {
+  @GuardedBy("this") private Cached touch(Key key) {
     Cached cached = windows.get(key);
     if (cached == null) {
       cached = new Cached(key, bytes > maxBytes * 7 / 8 ? MISSES_TO_RELOAD : MISSES_TO_LOAD);
@@ -185,21 +179,18 @@ final class SliceCache {
     return cached;
   }
 
-  @GuardedBy("this")
-  private void changed(Cached cached) {
+  @GuardedBy("this") private void changed(Cached cached) {
     cached.version++;
     bytes += cached.cost();
   }
 
-  @GuardedBy("this")
-  private void evict() {
+  @GuardedBy("this") private void evict() {
     while (bytes > maxBytes) {
       remove(byLastRead.getFirst());
     }
   }
 
-  @GuardedBy("this")
-  private void remove(Cached cached) {
+  @GuardedBy("this") private void remove(Cached cached) {
     cached.version++;
     bytes -= cached.cost();
     windows.remove(cached.key);

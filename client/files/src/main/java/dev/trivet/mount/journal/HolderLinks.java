@@ -29,14 +29,11 @@ final class HolderLinks {
   private final HolderNetwork network;
   private final Map<Long, HolderLink> links = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private final Set<String> connecting = new HashSet<>();
+  @GuardedBy("this") private final Set<String> connecting = new HashSet<>();
 
-  @GuardedBy("this")
-  private final Map<String, Long> lastMemberAt = new HashMap<>();
+  @GuardedBy("this") private final Map<String, Long> lastMemberAt = new HashMap<>();
 
-  @GuardedBy("this")
-  private List<Long> holders = List.of();
+  @GuardedBy("this") private List<Long> holders = List.of();
 
   HolderLinks(HolderNetwork network) {
     this.network = network;
@@ -68,8 +65,7 @@ final class HolderLinks {
     lastMemberAt.clear();
   }
 
-  @GuardedBy("this")
-  private void retain(List<Long> wanted) {
+  @GuardedBy("this") private void retain(List<Long> wanted) {
     holders = wanted;
     for (HolderLink link : List.copyOf(links.values())) {
       if (!wanted.contains(link.holder)) {

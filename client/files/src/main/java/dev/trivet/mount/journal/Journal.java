@@ -67,42 +67,32 @@ public final class Journal implements AutoCloseable {
   private final Condition hasRoom = lock.newCondition();
 
   /** All uncommitted entries; {@code unsent} is the suffix that the sender has not taken. */
-  @GuardedBy("lock")
-  private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
 
-  @GuardedBy("lock")
-  private final Deque<JournalEntry> unsent = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<JournalEntry> unsent = new ArrayDeque<>();
 
-  @GuardedBy("lock")
-  private final Queue<Waiter> waiters =
+  @GuardedBy("lock") private final Queue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
 
-  @GuardedBy("lock")
-  private final Budget.Share share = ENTRIES.share();
+  @GuardedBy("lock") private final Budget.Share share = ENTRIES.share();
 
-  @GuardedBy("lock")
-  private long smallBytes;
+  @GuardedBy("lock") private long smallBytes;
 
-  @GuardedBy("lock")
-  private long unsentSmallBytes;
+  @GuardedBy("lock") private long unsentSmallBytes;
 
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
-  @GuardedBy("lock")
-  private long promptSequence;
+  @GuardedBy("lock") private long promptSequence;
 
   private volatile long lastSequence;
   private volatile long committedSequence;
 
   /** Entries up to this one are sent without delay. */
-  @GuardedBy("lock")
-  private long urgentSequence;
+  @GuardedBy("lock") private long urgentSequence;
 
   /** Why the journal is stalled or has failed. */
-  @GuardedBy("lock")
-  private @Nullable TrivetException error;
+  @GuardedBy("lock") private @Nullable TrivetException error;
 
-  @GuardedBy("lock")
-  private boolean isClosed;
+  @GuardedBy("lock") private boolean isClosed;
 
   private Journal(Duration linger, @Nullable HolderNetwork holders) {
     this.replicator = holders == null ? null : new JournalReplicator(holders, this::entriesAfter);
@@ -176,8 +166,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private long add(JournalEntry entry) {
+  @GuardedBy("lock") private long add(JournalEntry entry) {
     entry.sequence = lastSequence + 1;
     entry.appendedNanos = System.nanoTime();
     lastSequence = entry.sequence;
@@ -266,8 +255,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private void hurry(long sequence) {
+  @GuardedBy("lock") private void hurry(long sequence) {
     urgentSequence = Math.max(urgentSequence, sequence);
     hasWork.signal();
   }
@@ -292,13 +280,11 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private boolean isFull() {
+  @GuardedBy("lock") private boolean isFull() {
     return uncommitted.size() >= MAX_ENTRIES || smallBytes >= MAX_SMALL_BYTES || !share.hasRoom(1);
   }
 
-  @GuardedBy("lock")
-  private void requireNoError() {
+  @GuardedBy("lock") private void requireNoError() {
     if (error != null) {
       throw error;
     }
@@ -339,30 +325,26 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private List<JournalEntry> nextBatch() {
+  @GuardedBy("lock") private List<JournalEntry> nextBatch() {
     List<JournalEntry> batch = Batches.removeFirst(unsent);
     unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
     return batch;
   }
 
-  @GuardedBy("lock")
-  private boolean isDue() {
+  @GuardedBy("lock") private boolean isDue() {
     return !unsent.isEmpty()
         && (unsent.getFirst().sequence <= urgentSequence
             || isWorthSending()
             || lingerLeftNanos() <= 0);
   }
 
-  @GuardedBy("lock")
-  private boolean isWorthSending() {
+  @GuardedBy("lock") private boolean isWorthSending() {
     return unsent.size() >= Batches.MAX_OPERATIONS
         || unsentSmallBytes >= Batches.MAX_SHARED_BYTES
         || isFull();
   }
 
-  @GuardedBy("lock")
-  private long lingerLeftNanos() {
+  @GuardedBy("lock") private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
     if (promptSequence >= unsent.getFirst().sequence) {

@@ -53,23 +53,17 @@ final class JournalReplicator {
   private volatile boolean isWanted;
   private volatile boolean isWorking;
 
-  @GuardedBy("this")
-  private int syncCount;
+  @GuardedBy("this") private int syncCount;
 
-  @GuardedBy("this")
-  private long lastSyncNanos = System.nanoTime();
+  @GuardedBy("this") private long lastSyncNanos = System.nanoTime();
 
-  @GuardedBy("this")
-  private long durable;
+  @GuardedBy("this") private long durable;
 
-  @GuardedBy("this")
-  private boolean isSending;
+  @GuardedBy("this") private boolean isSending;
 
-  @GuardedBy("this")
-  private boolean isClosed;
+  @GuardedBy("this") private boolean isClosed;
 
-  @GuardedBy("this")
-  private HolderNetwork.@Nullable Waiter waiter;
+  @GuardedBy("this") private HolderNetwork.@Nullable Waiter waiter;
 
   /** Confined to the thread that is sending. */
   private AppendQuorum quorum = new AppendQuorum(journal);
@@ -210,8 +204,7 @@ final class JournalReplicator {
         after, after + append.getEntriesCount(), ByteBuffer.wrap(append.toByteArray()));
   }
 
-  @GuardedBy("this")
-  private void countSync() {
+  @GuardedBy("this") private void countSync() {
     long now = System.nanoTime();
     syncCount =
         now - lastSyncNanos > FREQUENT_GAP_NANOS ? 1 : Math.min(syncCount + 1, FREQUENT_SYNCS);
@@ -250,8 +243,7 @@ final class JournalReplicator {
     return isWanted;
   }
 
-  @GuardedBy("this")
-  private void disconnect() {
+  @GuardedBy("this") private void disconnect() {
     isWanted = false;
     isWorking = false;
     links.closeAll();

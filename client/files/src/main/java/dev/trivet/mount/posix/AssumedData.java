@@ -16,8 +16,7 @@ public final class AssumedData {
   /** Where a call of lseek starts. */
   public record Position(long inode, long handle, long offset) {}
 
-  @GuardedBy("this")
-  private final SequencedSet<Position> assumed = new LinkedHashSet<>();
+  @GuardedBy("this") private final SequencedSet<Position> assumed = new LinkedHashSet<>();
 
   /** Called for each SEEK_DATA and SEEK_HOLE. Returns whether its response may report holes. */
   public synchronized boolean mayReportHoles(

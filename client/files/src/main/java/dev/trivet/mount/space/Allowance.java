@@ -9,16 +9,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 public final class Allowance {
   public static final long UNLIMITED = 1L << 62;
 
-  @GuardedBy("this")
-  private long roomBytes;
+  @GuardedBy("this") private long roomBytes;
 
   /** Charged and not settled. */
-  @GuardedBy("this")
-  private long pendingBytes;
+  @GuardedBy("this") private long pendingBytes;
 
   /** All that was ever settled; may wrap around. */
-  @GuardedBy("this")
-  private long settledBytes;
+  @GuardedBy("this") private long settledBytes;
 
   public synchronized long room() {
     return Math.max(0, roomBytes);

@@ -110,8 +110,7 @@ final class RequestReaders {
   private int spare;
 
   /** The readers that are set aside, with their callers. They are among all readers. */
-  @GuardedBy("lock")
-  private final Map<Reader, Caller> aside = new HashMap<>();
+  @GuardedBy("lock") private final Map<Reader, Caller> aside = new HashMap<>();
 
   private boolean isGivenUp;
 
@@ -197,8 +196,7 @@ final class RequestReaders {
   }
 
   /** Returns whether the reader was set aside. */
-  @GuardedBy("lock")
-  private boolean takeBack(Reader reader) {
+  @GuardedBy("lock") private boolean takeBack(Reader reader) {
     boolean wasAside = aside.remove(reader) != null;
     if (wasAside) {
       asideThreads.add(-1);

@@ -48,14 +48,11 @@ final class SftpConnection implements AutoCloseable {
   private final SshLogin login;
   private final Semaphore permits = new Semaphore(MAX_REQUESTS, true);
 
-  @GuardedBy("this")
-  private final List<Channel> channels = new ArrayList<>();
+  @GuardedBy("this") private final List<Channel> channels = new ArrayList<>();
 
-  @GuardedBy("this")
-  private int maxChannels = MAX_REQUESTS;
+  @GuardedBy("this") private int maxChannels = MAX_REQUESTS;
 
-  @GuardedBy("this")
-  private @Nullable ClientSession session;
+  @GuardedBy("this") private @Nullable ClientSession session;
 
   /** Until then a failure is more likely a mistake than an outage, and is not retried. */
   private volatile boolean hasConnected;
@@ -120,8 +117,7 @@ final class SftpConnection implements AutoCloseable {
     return channel;
   }
 
-  @GuardedBy("this")
-  private void addChannel(ClientSession open) throws IOException {
+  @GuardedBy("this") private void addChannel(ClientSession open) throws IOException {
     try {
       channels.add(new Channel(SftpClientFactory.instance().createSftpClient(open, 3)));
       hasConnected = true;

@@ -13,8 +13,7 @@ public final class ImportReport {
   private final Consumer<String> messages;
   private final UnaryOperator<BlobSource> observer;
 
-  @GuardedBy("this")
-  private final ImportSummary.Builder summary = ImportSummary.newBuilder();
+  @GuardedBy("this") private final ImportSummary.Builder summary = ImportSummary.newBuilder();
 
   private volatile long listed;
 

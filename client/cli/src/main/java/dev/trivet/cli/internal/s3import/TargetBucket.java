@@ -22,8 +22,7 @@ final class TargetBucket {
   /** Null in a dry run if the bucket does not exist. */
   private final @Nullable BucketRecord initial;
 
-  @GuardedBy("this")
-  private Versioning versioning;
+  @GuardedBy("this") private Versioning versioning;
 
   private TargetBucket(Blobs blobs, String name, @Nullable BucketRecord initial) {
     this.blobs = blobs;

@@ -31,18 +31,14 @@ public final class Caller {
   }
 
   /** Null unless the call is in {@link #await}. */
-  @GuardedBy("this")
-  private @Nullable Thread waiting;
+  @GuardedBy("this") private @Nullable Thread waiting;
 
-  @GuardedBy("this")
-  private long waitBeganNanos;
+  @GuardedBy("this") private long waitBeganNanos;
 
   /** How often a node has responded that an owner has not returned an inode yet. */
-  @GuardedBy("this")
-  private int recallRounds;
+  @GuardedBy("this") private int recallRounds;
 
-  @GuardedBy("this")
-  private boolean hasLeft;
+  @GuardedBy("this") private boolean hasLeft;
 
   /** Makes this the caller of the current thread, until {@link #served}. */
   public void serve() {

@@ -61,23 +61,18 @@ public final class Ownership {
   private final Map<Long, Pause> singlePauses = new ConcurrentHashMap<>();
 
   /** All ranges are half-open. */
-  @GuardedBy("this")
-  private final RangeSet<Long> delegated = TreeRangeSet.create();
+  @GuardedBy("this") private final RangeSet<Long> delegated = TreeRangeSet.create();
 
   /** When each delegated inode was last changed, oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Long> usedNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> usedNanos = new LinkedHashMap<>();
 
   /** The time of the last {@link #tick}, which saves reading a clock for every change. */
-  @GuardedBy("this")
-  private long nowNanos;
+  @GuardedBy("this") private long nowNanos;
 
   /** The reserved numbers that no inode has yet. */
-  @GuardedBy("this")
-  private long nextNumber;
+  @GuardedBy("this") private long nextNumber;
 
-  @GuardedBy("this")
-  private long endNumber;
+  @GuardedBy("this") private long endNumber;
 
   public Ownership(boolean ownsAll) {
     this.ownsAll = ownsAll;

@@ -30,8 +30,7 @@ public final class ReplacedNames {
   private final LongSupplier nanoTime;
 
   /** When each name last lost its inode, oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Key, Loss> losses = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Key, Loss> losses = new LinkedHashMap<>();
 
   ReplacedNames(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;

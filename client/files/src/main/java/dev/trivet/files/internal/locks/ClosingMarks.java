@@ -23,14 +23,11 @@ final class ClosingMarks {
 
   private final long prefix = ThreadLocalRandom.current().nextLong(1, Integer.MAX_VALUE);
 
-  @GuardedBy("this")
-  private final Map<Long, Mark> byInode = new HashMap<>();
+  @GuardedBy("this") private final Map<Long, Mark> byInode = new HashMap<>();
 
-  @GuardedBy("this")
-  private int counter;
+  @GuardedBy("this") private int counter;
 
-  @GuardedBy("this")
-  private long ticks;
+  @GuardedBy("this") private long ticks;
 
   /** Whether the same mount has seen another close, which proves that the file was still open. */
   static boolean isRenewal(long earlier, long later) {

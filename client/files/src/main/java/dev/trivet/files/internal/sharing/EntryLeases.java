@@ -64,13 +64,11 @@ final class EntryLeases {
   private final Lease anyName = new Lease();
 
   /** By inode, and by the negated number of a directory; oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
 
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private final Deque<Revoked> revoked = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
 
   /**
    * @param nanoTime the clock by which the kernel expires names

@@ -60,15 +60,12 @@ final class Grants {
   private final Semaphore wakeUps = new Semaphore(0);
 
   /** By inode, oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Streak> streaks = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Streak> streaks = new LinkedHashMap<>();
 
-  @GuardedBy("this")
-  private final Set<Long> wanted = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<Long> wanted = new LinkedHashSet<>();
 
   /** A directory that is wanted with its descendants; 0 if none is. */
-  @GuardedBy("this")
-  private long wantedTree;
+  @GuardedBy("this") private long wantedTree;
 
   private volatile long resumesNanos;
   private volatile boolean isReturnFailing;

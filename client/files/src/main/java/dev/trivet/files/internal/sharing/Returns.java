@@ -59,14 +59,12 @@ final class Returns {
   private final Semaphore wakeUps = new Semaphore(0);
   private final ReentrantLock lock = LockOrder.newLock(LockRank.RETURNS);
 
-  @GuardedBy("lock")
-  private long nextIdleNanos;
+  @GuardedBy("lock") private long nextIdleNanos;
 
   /** Whether a return was appended since the last step. Written under the lock. */
   private volatile boolean hasAppended;
 
-  @GuardedBy("lock")
-  private final UnfinishedReturns unfinished;
+  @GuardedBy("lock") private final UnfinishedReturns unfinished;
 
   Returns(Parts parts, Acknowledger acknowledger, Grants grants) {
     this.parts = parts;
@@ -145,8 +143,7 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock")
-  private void returnDue(List<Long> recalled, long now) {
+  @GuardedBy("lock") private void returnDue(List<Long> recalled, long now) {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
@@ -168,8 +165,7 @@ final class Returns {
     unfinished.report(recalled);
   }
 
-  @GuardedBy("lock")
-  private RangeSet<Long> due(List<Long> recalled, long now) {
+  @GuardedBy("lock") private RangeSet<Long> due(List<Long> recalled, long now) {
     RangeSet<Long> due = TreeRangeSet.create();
     recalled.stream().filter(ownership::owns).forEach(inode -> due.add(Ownership.rangeOf(inode)));
     if (!changes.status().getMayOwn()) {
@@ -225,8 +221,7 @@ final class Returns {
     }
   }
 
-  @GuardedBy("lock")
-  private void appendReturnOf(long inode) {
+  @GuardedBy("lock") private void appendReturnOf(long inode) {
     if (!ownership.ownsAll() && !unfinished.isWritingBack(inode)) {
       appendReturn(ImmutableRangeSet.of(Ownership.rangeOf(inode)));
     }
@@ -251,8 +246,7 @@ final class Returns {
    * Appends the return of those inodes whose changes are in the journal without a wait. The others
    * become unfinished.
    */
-  @GuardedBy("lock")
-  private void appendReturn(RangeSet<Long> inodes) {
+  @GuardedBy("lock") private void appendReturn(RangeSet<Long> inodes) {
     RangeSet<Long> journaled = TreeRangeSet.create(inodes);
     Ownership.Pause pause = ownership.pause(inodes::contains);
     try (pause) {

@@ -68,19 +68,15 @@ final class Calls {
   }
 
   /** At most one for each waiting thread, open file and lock. */
-  @GuardedBy("this")
-  private final Set<Call<?>> queued = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<Call<?>> queued = new LinkedHashSet<>();
 
-  @GuardedBy("this")
-  private int running;
+  @GuardedBy("this") private int running;
 
   /** The running calls that are set aside. */
-  @GuardedBy("this")
-  private final Set<Caller> aside = new HashSet<>();
+  @GuardedBy("this") private final Set<Caller> aside = new HashSet<>();
 
   /** The running changes that are abandoned. */
-  @GuardedBy("this")
-  private int abandonedChanges;
+  @GuardedBy("this") private int abandonedChanges;
 
   /**
    * Runs a task and returns its result, or throws what it threw.
@@ -155,8 +151,7 @@ final class Calls {
     startQueued();
   }
 
-  @GuardedBy("this")
-  private void startQueued() {
+  @GuardedBy("this") private void startQueued() {
     while (running - aside.size() < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
       Call<?> call = queued.iterator().next();
       queued.remove(call);

@@ -60,22 +60,17 @@ public final class Watches {
     }
   }
 
-  @GuardedBy("this")
-  private final Map<Listener, Watch> byListener = new HashMap<>();
+  @GuardedBy("this") private final Map<Listener, Watch> byListener = new HashMap<>();
 
-  @GuardedBy("this")
-  private final SetMultimap<Long, Watch> byDirectory = HashMultimap.create();
+  @GuardedBy("this") private final SetMultimap<Long, Watch> byDirectory = HashMultimap.create();
 
   /** The inverse of all watches' {@code inodes}. */
-  @GuardedBy("this")
-  private final SetMultimap<Long, Entry> byInode = HashMultimap.create();
+  @GuardedBy("this") private final SetMultimap<Long, Entry> byInode = HashMultimap.create();
 
-  @GuardedBy("this")
-  private final Set<Watch> incomplete = new HashSet<>();
+  @GuardedBy("this") private final Set<Watch> incomplete = new HashSet<>();
 
   /** The keys of {@link #byInode} that other mounts have named since {@link #awaitCreated}. */
-  @GuardedBy("this")
-  private final Set<Long> created = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<Long> created = new LinkedHashSet<>();
 
   Watches() {
     LockOrder.register(LockRank.FRONT_END, this);
@@ -181,8 +176,7 @@ public final class Watches {
     }
   }
 
-  @GuardedBy("this")
-  private void remember(Watch watch, ByteString name, long inode) {
+  @GuardedBy("this") private void remember(Watch watch, ByteString name, long inode) {
     if (MEMORY.tryAcquire(ENTRY_BYTES + name.size())) {
       watch.inodes.put(name, inode);
       byInode.put(inode, new Entry(watch, name));
@@ -191,8 +185,7 @@ public final class Watches {
     }
   }
 
-  @GuardedBy("this")
-  private void forget(Watch watch, ByteString name) {
+  @GuardedBy("this") private void forget(Watch watch, ByteString name) {
     Long inode = watch.inodes.remove(name);
     if (inode != null) {
       checkState(byInode.remove(inode, new Entry(watch, name)));
