@@ -50,21 +50,27 @@ test_upgrade_preempts() {
   require_no_preemption
 }
 
-test_released_chart() {
-  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-d611d8b1.tar}
+test_released_chart() { upgrade_released_chart d611d8b1 0.3.0; }
+test_released_chart_040() { upgrade_released_chart 0dea66f9 0.4.0; }
+upgrade_released_chart() { # upgrade_released_chart COMMIT VERSION
+  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-$1.tar}
   if kubectl get namespace/trivet &>/dev/null; then replace_lab; fi
-  mkdir released
-  git -C "$home" archive d611d8b1:deploy/helm | tar -C released -x
+  mkdir "released-$2"
+  git -C "$home" archive "$1:deploy/helm" | tar -C "released-$2" -x
   if [[ -n ${RELEASED_ARCHIVE:-} || -s $archive ]]; then
-    released=trivet:0.3.0
+    released=trivet:$2
     for n in 1 2 3; do lab load "$n" "$archive"; done
   fi
-  say "the chart of 0.3.0 runs $released"
-  helm install trivet ./released -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
-  # That chart lacks the class that today's example names. The upgrade creates the real one.
-  kubectl create -f - <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "trivet-delegated"}, "provisioner": "csi.trivet.dev"}'
-  start_web
-  kubectl delete storageclass/trivet-delegated
+  say "the chart of $2 runs $released"
+  helm install trivet "./released-$2" -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
+  if [[ $2 == 0.3.0 ]]; then
+    # That chart lacks the class that today's example names. The upgrade creates the real one.
+    kubectl create -f - <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "trivet-delegated"}, "provisioner": "csi.trivet.dev"}'
+    start_web
+    kubectl delete storageclass/trivet-delegated
+  else
+    start_web
+  fi
   connect_database
   fill_memory
   test_upgrade

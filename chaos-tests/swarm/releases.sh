@@ -119,8 +119,10 @@ test_upgrade_020() {
   wrapped put written afterwards || fail "the client configuration does not work"
 }
 
-test_upgrade_030() {
-  load_release d611d8b1 trivet:0.3.0
+test_upgrade_030() { upgrade_behind_firewall d611d8b1 trivet:0.3.0; }
+test_upgrade_040() { upgrade_behind_firewall 0dea66f9 trivet:0.4.0; }
+upgrade_behind_firewall() { # upgrade_behind_firewall COMMIT IMAGE
+  load_release "$1" "$2"
   watch_public_side
   shell_on 1 <<<"install $released/deploy/host/trivet /usr/local/bin; trivet swarm install --firewall ${addresses[*]}"
   ensure_postgres

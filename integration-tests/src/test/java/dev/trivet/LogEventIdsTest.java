@@ -24,11 +24,19 @@ final class LogEventIdsTest {
           "OpenFiles.inode-goes-away-when-the-session-ends");
 
   @ParameterizedTest
-  @ValueSource(strings = {"542c8b9e", "7730cef0", "d611d8b1"})
+  @ValueSource(strings = {"542c8b9e", "7730cef0", "d611d8b1", "0dea66f9"})
   void everyReleasedEventIdIsStillLogged(String release) throws IOException {
     Set<String> current = new HashSet<>();
     for (String module :
-        List.of("server", "client/files", "client/fuse", "client/drivers", "app")) {
+        List.of(
+            "server",
+            "client/files",
+            "client/nio",
+            "client/fuse",
+            "client/drivers",
+            "client/backup",
+            "client/cli",
+            "app")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           MARKER.matcher(Files.readString(file)).results().forEach(id -> current.add(id.group(1)));

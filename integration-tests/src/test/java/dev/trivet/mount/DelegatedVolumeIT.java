@@ -8,9 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Repeats every test of {@link SharedVolumeIT} on a delegated volume. */
 @Tag("long")
@@ -25,10 +26,12 @@ final class DelegatedVolumeIT extends SharedVolumeIT {
   }
 
   /** The release may have to be built first. */
-  @Test
+  @ParameterizedTest
+  @EnumSource(names = {"V0_3", "V0_4"})
   @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aReleasedMountJoinsAnOwnerAndKeepsTheGuarantees(@TempDir Path build) throws Exception {
-    List<String> release = Version.released(Release.V0_3, build).command();
+  void aReleasedMountJoinsAnOwnerAndKeepsTheGuarantees(Release release, @TempDir Path build)
+      throws Exception {
+    List<String> command = Version.released(release, build).command();
     Path owner = mount("a");
     Path idle = mount("c");
     Path old = place("released");
@@ -36,7 +39,7 @@ final class DelegatedVolumeIT extends SharedVolumeIT {
     expect(program, "mount");
 
     try (MountProcess process =
-        MountProcess.start(release, node.endpoints(), volume, old, build.resolve("mount.log"))) {
+        MountProcess.start(command, node.endpoints(), volume, old, build.resolve("mount.log"))) {
       process.awaitMounted();
       KernelMounts.proceed(program);
 

@@ -18,12 +18,13 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * The data directories and backup repositories that the releases wrote, holding {@link SampleData},
- * {@link LevelTwoData} and {@link LevelSixData}. Every later version must open them: never replace
- * an archive to make a test pass.
+ * The data directories, backup repositories and standbys that the releases wrote, holding {@link
+ * SampleData}, {@link LevelTwoData}, and {@link LevelSixData} or {@link LevelSevenData}. Every
+ * later version must open them: never replace an archive to make a test pass.
  */
 final class Fixture {
   static final String NODE = "n1";
+  static final String STANDBY = "standby";
 
   /**
    * A data directory records its node's addresses, so these are fixed. The ports are outside the
@@ -31,6 +32,9 @@ final class Fixture {
    */
   static final NodeProcess.Addresses ADDRESSES =
       new NodeProcess.Addresses("127.0.0.1:19541", "127.0.0.1:19542", "127.0.0.1:19543");
+
+  private static final NodeProcess.Addresses STANDBY_ADDRESSES =
+      new NodeProcess.Addresses("127.0.0.1:19544", "127.0.0.1:19545", "127.0.0.1:19546");
 
   private static final String BACKUP_KEY = "the key of the sample repository";
 
@@ -43,6 +47,13 @@ final class Fixture {
     return nodes;
   }
 
+  /** Unpacks the data directory of a standby that holds the first backup of its repository. */
+  static Nodes unpackStandby(Release release, Path directory) throws IOException {
+    Nodes nodes = new Nodes(directory, Map.of(STANDBY, STANDBY_ADDRESSES));
+    unzip(name("standby", release), nodes.get(STANDBY).folder());
+    return nodes;
+  }
+
   /** Unpacks a release's encrypted backup repository, and returns the options that open it. */
   static List<String> unpackRepository(Release release, Path directory) throws IOException {
     unzip(name("backup", release), directory.resolve("repository"));
@@ -51,7 +62,7 @@ final class Fixture {
 
   /**
    * Creates the archives of a release. Arguments: a constant of {@link Release}, an empty directory
-   * to work in, and the directory for the archives.
+   * to work in, and the directory for the archives. On a busy machine, set TRIVET_TIMEOUT.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Release release = Release.valueOf(arguments[0]);
@@ -72,6 +83,12 @@ final class Fixture {
           nodes.stop(NODE);
         }
         case V0_3 -> backUpAndCrash(nodes, version, directory);
+        case V0_4 -> {
+          try (Nodes standby = new Nodes(directory, Map.of(STANDBY, STANDBY_ADDRESSES))) {
+            new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
+            pack(standby.get(STANDBY).folder(), archives.resolve(name("standby", release)));
+          }
+        }
       }
       pack(nodes.get(NODE).folder(), archives.resolve(name("data", release)));
       if (release != Release.V0_1) {
@@ -86,17 +103,8 @@ final class Fixture {
     LevelSixData.write(nodes.endpoints());
     // Otherwise the rows would be only in the Raft log, and a later version would write its own.
     nodes.restart(NODE, version);
-    List<String> command =
-        new ArrayList<>(List.of("env", "TRIVET_USER=root", "TRIVET_PASSWORD=root-password"));
-    command.addAll(version.command());
     Path mountPoint = directory.resolve("mount");
-    try (MountProcess mount =
-        MountProcess.start(
-            command,
-            nodes.endpoints(),
-            LevelSixData.VOLUME,
-            mountPoint,
-            directory.resolve("mount.log"))) {
+    try (MountProcess mount = mount(version, LevelSixData.VOLUME, mountPoint)) {
       mount.awaitMounted();
       LevelSixData.writePages(mountPoint, LevelSixData.SAVED_FILE).close();
       backUp(version, directory);
@@ -115,19 +123,33 @@ final class Fixture {
     }
   }
 
-  private static void backUp(Version version, Path directory)
-      throws IOException, InterruptedException {
-    List<String> backup = new ArrayList<>(List.of("backup", "create"));
-    backup.addAll(List.of("--endpoints", ADDRESSES.client(), "--user", "root:root-password"));
-    backup.addAll(repositoryOptions(directory));
-    version.run(directory, backup);
+  static MountProcess mount(Version version, String volume, Path mountPoint) throws IOException {
+    List<String> command =
+        new ArrayList<>(List.of("env", "TRIVET_USER=root", "TRIVET_PASSWORD=root-password"));
+    command.addAll(version.command());
+    return MountProcess.start(
+        command, List.of(ADDRESSES.client()), volume, mountPoint, Path.of(mountPoint + ".log"));
+  }
+
+  static void backUp(Version version, Path directory) throws IOException, InterruptedException {
+    version.run(
+        directory,
+        asRoot(List.of(ADDRESSES.client()), repositoryOptions(directory), "backup", "create"));
+  }
+
+  /** The arguments of a command that logs in as the root user of {@link SampleData}. */
+  static List<String> asRoot(List<String> endpoints, List<String> options, String... command) {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.addAll(List.of("--endpoints", endpoints.getFirst(), "--user", "root:root-password"));
+    arguments.addAll(options);
+    return arguments;
   }
 
   private static String name(String kind, Release release) {
     return kind + "-" + release.commit + ".zip";
   }
 
-  private static List<String> repositoryOptions(Path directory) throws IOException {
+  static List<String> repositoryOptions(Path directory) throws IOException {
     Path key = Files.writeString(directory.resolve("repository.key"), BACKUP_KEY);
     return List.of(
         "--repo", directory.resolve("repository").toString(), "--repo-key-file", key.toString());

@@ -103,7 +103,8 @@ final class LevelTwoData {
   private static void verifyVolumes(TrivetClient root) {
     assertThat(root.volumes().list())
         .extracting(VolumeRecord::getName)
-        .filteredOn(name -> !name.equals(Load.NAME) && !name.equals(LevelSixData.VOLUME))
+        .filteredOn(
+            name -> !List.of(Load.NAME, LevelSixData.VOLUME, LevelSevenData.VOLUME).contains(name))
         .containsExactlyInAnyOrder(SampleData.VOLUME, VOLUME, "clone", "shared");
     assertThat(root.volumes().get(VOLUME).getDurability()).isEqualTo(Durability.DURABILITY_CLOSE);
     assertThat(root.volumes().get(VOLUME).getOwner()).isEqualTo("root");

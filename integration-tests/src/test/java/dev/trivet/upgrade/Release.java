@@ -6,7 +6,8 @@ import dev.trivet.state.cluster.FeatureLevel;
 public enum Release {
   V0_1("0.1.0", "542c8b9e", 0),
   V0_2("0.2.0", "7730cef0", FeatureLevel.EXTENDED_STORAGE),
-  V0_3("0.3.0", "d611d8b1", FeatureLevel.LAYOUT);
+  V0_3("0.3.0", "d611d8b1", FeatureLevel.LAYOUT),
+  V0_4("0.4.0", "0dea66f9", FeatureLevel.LARGE_DATA);
 
   final String version;
   final String commit;

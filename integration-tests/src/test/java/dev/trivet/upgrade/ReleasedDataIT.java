@@ -1,13 +1,18 @@
 package dev.trivet.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.chaos.environment.JournalCounters;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.proto.api.FinalizeUpgradeResponse;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.upgrade.LevelSevenData.Stage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** This version opens the data directories and backups that the releases wrote. */
+/** This version opens the data directories, backups and standbys that the releases wrote. */
 @Tag("system")
 final class ReleasedDataIT {
   @TempDir private Path directory;
@@ -56,9 +61,7 @@ final class ReleasedDataIT {
       verifyLevelTwo(nodes);
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
-        assertThat(response.getPreviousLevel()).isEqualTo(FeatureLevel.EXTENDED_STORAGE);
-        assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
+        assertFinalized(root, Release.V0_2);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -77,13 +80,35 @@ final class ReleasedDataIT {
           .isPositive();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
-        assertThat(response.getPreviousLevel()).isEqualTo(FeatureLevel.LAYOUT);
-        assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
+        assertFinalized(root, Release.V0_3);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
       verifyLevelSix(nodes);
+    }
+  }
+
+  @Test
+  void aDataDirectoryKeepsItsPackedBlobsAndTheFsyncsOfEveryDelegatedMount() throws Exception {
+    try (Nodes nodes = Fixture.unpack(Release.V0_4, directory)) {
+      nodes.start(Fixture.NODE, Version.current());
+      List<String> repository = Fixture.unpackRepository(Release.V0_4, directory);
+      nodes.awaitReady();
+      verifyLevelSeven(nodes, Stage.CRASH);
+      LevelSevenData.verifyPack(nodes.endpoints());
+      assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
+          .as("entries that only the journals held")
+          .isPositive();
+
+      try (TrivetClient root = SampleData.root(nodes.endpoints())) {
+        assertFinalized(root, Release.V0_4);
+      }
+
+      nodes.restart(Fixture.NODE, Version.current());
+      verifyLevelSeven(nodes, Stage.CRASH);
+      // The new backup shares the release's packs.
+      run(nodes, repository, "backup", "create", "--keep", "1");
+      run(nodes, repository, "backup", "verify");
     }
   }
 
@@ -101,10 +126,53 @@ final class ReleasedDataIT {
 
       assertThat(run.code()).as(run.toString()).isZero();
       verifyLevelTwo(nodes);
-      if (release.featureLevel >= FeatureLevel.LAYOUT) {
-        LevelSixData.verifyVolume(nodes.endpoints(), LevelSixData.SAVED_FILE);
+      switch (release) {
+        case V0_1, V0_2 -> {}
+        case V0_3 -> LevelSixData.verifyVolume(nodes.endpoints(), LevelSixData.SAVED_FILE);
+        case V0_4 -> LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
       }
     }
+  }
+
+  @Test
+  void aStandbyFollowsTheNextBackupAndIsPromoted() throws Exception {
+    try (Nodes nodes = Fixture.unpackStandby(Release.V0_4, directory)) {
+      nodes.start(Fixture.STANDBY, Version.current());
+      List<String> repository = Fixture.unpackRepository(Release.V0_4, directory);
+      nodes.awaitReady();
+      verifyLevelSeven(nodes, Stage.FIRST_BACKUP);
+
+      run(nodes, repository, "standby", "follow", "--once");
+      verifyLevelSeven(nodes, Stage.LAST_BACKUP);
+
+      try (TrivetClient root = SampleData.root(nodes.endpoints())) {
+        ByteString key = ByteString.copyFromUtf8("promoted");
+        assertThatThrownBy(() -> root.keys().put(key, key))
+            .isInstanceOfSatisfying(
+                TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.STANDBY));
+        assertFinalized(root, Release.V0_4);
+        run(nodes, List.of(), "standby", "promote");
+        var _ = root.keys().put(key, key);
+      }
+      verifyLevelSeven(nodes, Stage.LAST_BACKUP);
+    }
+  }
+
+  private static void assertFinalized(TrivetClient root, Release release) {
+    FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
+    assertThat(response.getPreviousLevel()).isEqualTo(release.featureLevel);
+    assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
+  }
+
+  private static void run(Nodes nodes, List<String> options, String... command) {
+    CommandRun run =
+        CommandRun.of(Fixture.asRoot(nodes.endpoints(), options, command).toArray(String[]::new));
+    assertThat(run.code()).as(run.toString()).isZero();
+  }
+
+  private static void verifyLevelSeven(Nodes nodes, Stage stage) throws IOException {
+    verifyLevelTwo(nodes);
+    LevelSevenData.verify(nodes.endpoints(), stage);
   }
 
   private static void verifyLevelTwo(Nodes nodes) throws IOException {

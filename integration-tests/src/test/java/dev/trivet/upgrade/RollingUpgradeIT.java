@@ -98,6 +98,11 @@ final class RollingUpgradeIT {
     upgradeUnderLoad(Release.V0_3);
   }
 
+  @Test
+  void anUpgradeFromLevelSevenLosesNothingAndStopsNoNode() throws Exception {
+    upgradeUnderLoad(Release.V0_4);
+  }
+
   private void upgradeUnderLoad(Release release) throws Exception {
     Version released = Version.released(release, directory);
     Version current = Version.current();

@@ -46,6 +46,8 @@ public record Version(List<String> java) {
             "--sun-misc-unsafe-memory-access=allow",
             "-Xmx256m",
             QUICK_START,
+            // Otherwise each login to a fixture would take seconds.
+            "-Dtrivet.password-iterations=2000",
             "-cp",
             libraries + "/*"));
   }
