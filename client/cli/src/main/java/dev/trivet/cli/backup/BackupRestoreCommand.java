@@ -33,9 +33,8 @@ import picocli.CommandLine.Parameters;
     description =
         "Restore everything into a new cluster; or one volume or bucket, or single files, into any.",
     footer = {
-      "Nothing is overwritten without --overwrite. If the restore is interrupted, run it again to",
-      "continue; with --path, add --skip-existing or --overwrite. Exits with 7 if an incomplete",
-      "backup lacks some of the data. -o value prints the backup's ID.",
+      "Only --overwrite replaces data. Repeat an interrupted restore to continue; with --path, add",
+      "--skip-existing or --overwrite. Exits with 7 if the backup lacks data. -o value prints its ID.",
       "Example: trivet backup restore --repo /mnt/backups --volume db --as db-restored"
     })
 final class BackupRestoreCommand implements Callable<Integer> {

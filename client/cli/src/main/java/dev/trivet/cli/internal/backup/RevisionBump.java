@@ -11,9 +11,7 @@ public final class RevisionBump implements OfOneCommand {
   @Option(
       names = "--bump-revision",
       paramLabel = "COUNT",
-      description =
-          "Raise the revision of the keys by this much and compact their history, so that no"
-              + " revision or fencing token is used twice.")
+      description = "Skip this many revisions of the keys, and compact their history.")
   private long count;
 
   /** 0 if the option is absent. Throws INVALID_ARGUMENT if it is out of range. */

@@ -16,8 +16,7 @@ final class SshOptions {
   @Option(
       names = "--repo-ssh-key",
       paramLabel = "FILE",
-      description =
-          "The private SSH key for an sftp:// repository. FILE-cert.pub is its certificate.")
+      description = "The private key for sftp://. FILE-cert.pub is its certificate.")
   private @Nullable Path key;
 
   @Option(
