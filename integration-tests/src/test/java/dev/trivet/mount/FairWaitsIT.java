@@ -18,6 +18,7 @@ import dev.trivet.proto.sharing.MountUpdateResult;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -137,14 +138,14 @@ final class FairWaitsIT {
     slow.channel.rejection =
         _ -> {
           if (Thread.currentThread() == waiter && rounds.incrementAndGet() < MAX_ROUNDS) {
-            lockUnlessItMustWait(locks, file, lock);
+            onAnotherThread(() -> lockUnlessItMustWait(locks, file, lock));
           }
           return null;
         };
     slow.channel.response =
         response -> {
           if (response instanceof MountUpdateResult result && result.hasConflict()) {
-            locks.unlock(file, lock.owner(), range);
+            onAnotherThread(() -> locks.unlock(file, lock.owner(), range));
           }
           return response;
         };
@@ -153,6 +154,11 @@ final class FairWaitsIT {
 
     assertThat(rounds.get()).as("attempts of the waiter").isBetween(2, FEW);
     assertThat(locks.tryLock(file, lock)).isFalse();
+  }
+
+  /** The calling thread holds locks of the slow mount, which the fast one must not run under. */
+  private static void onAnotherThread(Runnable action) {
+    CompletableFuture.runAsync(action, task -> Thread.ofPlatform().start(task)).join();
   }
 
   private static void lockUnlessItMustWait(FileLocks locks, long file, ProcessLock lock) {
@@ -170,7 +176,7 @@ final class FairWaitsIT {
 
   private void overtake(Replacement how) {
     if (rounds.incrementAndGet() < MAX_ROUNDS) {
-      replace(how);
+      onAnotherThread(() -> replace(how));
     }
   }
 
