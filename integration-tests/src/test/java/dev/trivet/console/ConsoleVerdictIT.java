@@ -123,7 +123,8 @@ final class ConsoleVerdictIT {
     Path quoted = directory.resolve("it's $(false) <b>\"a\"");
     Path escaped = directory.resolve("two\nlines\\'!");
     String encrypted = backUp(quoted, "--repo-key-file=" + key);
-    String plain = backUp(escaped);
+    everybodySays("warning", "The backups are only on the cluster's own servers, but");
+    String plain = backUp(escaped, "--offsite");
     everybodySays("ok", SAFE);
 
     user.open("maintenance");
@@ -227,7 +228,7 @@ final class ConsoleVerdictIT {
   @Test
   @Order(7)
   void aNodeThatIsDownBehindOrShortOfSpaceIsNamed() throws Exception {
-    backUp(repository);
+    backUp(repository, "--offsite");
     cluster.stop("n3");
     everybodySays("warning", "you cannot lose a server now: n3 is unreachable.");
     putBlob("dog.jpg");

@@ -276,9 +276,10 @@ public final class ClientApi implements AutoCloseable {
         new ObjectStore(
             unsigned, floors.store(), floors.extents(), space, floors.clock(), floors.access());
     AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
+    admin.checkAccessKeys(secretKeys::countUnusable);
     WebhookDispatcher webhooks =
         new WebhookDispatcher(
-            floors.log(), floors.store(), floors.accessKeySecret(), admin::currentStatus, runner);
+            floors.log(), floors.store(), floors.accessKeySecret(), admin::statusForRoot, runner);
     monitoring.add(webhooks);
     FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
     new FramedReads(floors.log(), floors.store(), floors.extents())

@@ -72,6 +72,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
   /** No snapshot is requested before this time. */
   private long keepsUntil = System.nanoTime();
 
+  private volatile long liveBytes;
+
   /**
    * @param renewSnapshot requests a snapshot, if anything was applied since the last one
    */
@@ -99,6 +101,11 @@ final class DiskSpaceMonitor implements AutoCloseable {
   @Override
   public void close() {
     duty.close();
+  }
+
+  /** The size of the store's live rows at the last round. Thread-safe. */
+  long liveBytes() {
+    return liveBytes;
   }
 
   void round() throws InterruptedException, ExecutionException, TimeoutException {
@@ -164,6 +171,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private boolean updateAlarm(boolean isRaised)
       throws InterruptedException, ExecutionException, TimeoutException {
     long live = store.size().live();
+    liveBytes = live;
     long usable = disk.usage().inodes().areExhausted() ? 0 : store.usableBytes();
     if (!isRaised && limits.isExceeded(live, usable) && isInUse(self.id())) {
       LOG.warn(

@@ -53,7 +53,8 @@ final class Upkeep {
                 storage.placement()::fullestRoom))
         .start(runner);
     runner.start(node.own(RootPasswordReset.duty(node.folder(), replica, store)));
-    node.own(
+    DiskSpaceMonitor space =
+        node.own(
             new DiskSpaceMonitor(
                 replica,
                 replica::renewSnapshot,
@@ -61,8 +62,11 @@ final class Upkeep {
                 store,
                 node.self(),
                 options.space(),
-                storage.disk()))
-        .start(runner);
+                storage.disk()));
+    space.start(runner);
+    below
+        .report()
+        .add(new ConditionsReport(options, space::liveBytes, InstantSource.system())::addTo);
     AutoCompaction compaction =
         node.own(new AutoCompaction(replica, store, options.keyRetention()));
     below.report().add(compaction::addTo);

@@ -17,6 +17,7 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupSummary;
@@ -93,6 +94,17 @@ public final class BackupTransfer {
    */
   public static BackupSummary run(
       TrivetClient client, Storage storage, Repository.Options options) {
+    return run(client, storage, options, /* isOffsite= */ false);
+  }
+
+  /**
+   * The same, with a statement for the verdict.
+   *
+   * @param isOffsite the repository outlives the cluster's servers, wherever it seems to be
+   */
+  @Internal
+  public static BackupSummary run(
+      TrivetClient client, Storage storage, Repository.Options options, boolean isOffsite) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
     int featureLevel = client.cluster().status().getFeatureLevel();
     BackupCalls calls = new BackupCalls(client);
@@ -102,7 +114,8 @@ public final class BackupTransfer {
         () -> {
           Repository repository = Repository.openOrCreate(storage, options);
           BackupSummary backup = transfer(calls, repository, featureLevel);
-          new HistoryReport(client, repository).added(backup, options.passphrase() != null);
+          new HistoryReport(client, repository)
+              .added(backup, options.passphrase() != null, isOffsite);
           return backup;
         });
   }

@@ -1,6 +1,7 @@
 package dev.trivet.backup;
 
 import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.internal.transfer.RepositorySite;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryReport {
   private static final int FEATURE_LEVEL = 3;
+  private static final int SITE_LEVEL = 8;
 
   /** Even with the longest names, these fit into the 32 KiB of a record. */
   private static final int MAX_SECTIONS = 100;
@@ -41,10 +43,20 @@ public final class HistoryReport {
   /**
    * Adds a new backup, and removes those that were pruned without a report to the cluster. A
    * failure is only a note, because the backup exists.
+   *
+   * @param isOffsite the user says that the repository outlives the cluster's servers
    */
-  void added(BackupSummary backup, boolean isEncrypted) {
+  void added(BackupSummary backup, boolean isEncrypted, boolean isOffsite) {
     try {
-      send(recordOf(backup).setIsEncrypted(isEncrypted).build(), Set.of());
+      ClusterStatusResponse status = client.cluster().status();
+      BackupRecord.Builder record = recordOf(backup).setIsEncrypted(isEncrypted);
+      if (status.getFeatureLevel() >= SITE_LEVEL) {
+        record.setSite(
+            isOffsite
+                ? BackupRecord.Site.ELSEWHERE
+                : RepositorySite.of(storage, status.getMembersList()));
+      }
+      send(status, record.build(), Set.of());
     } catch (TrivetException e) {
       repository
           .progress()
@@ -54,11 +66,11 @@ public final class HistoryReport {
 
   /** Removes these backups, and any other that is recorded at this location and is gone. */
   public void pruned(List<String> ids) {
-    send(null, Set.copyOf(ids));
+    send(client.cluster().status(), null, Set.copyOf(ids));
   }
 
-  private void send(@Nullable BackupRecord added, Set<String> pruned) {
-    ClusterStatusResponse status = client.cluster().status();
+  private void send(
+      ClusterStatusResponse status, @Nullable BackupRecord added, Set<String> pruned) {
     if (status.getFeatureLevel() < FEATURE_LEVEL) {
       return;
     }

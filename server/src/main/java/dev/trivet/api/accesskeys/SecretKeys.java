@@ -2,10 +2,13 @@ package dev.trivet.api.accesskeys;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
+import dev.trivet.state.auth.AccessKeyTable;
+import dev.trivet.store.Rows;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -84,6 +87,14 @@ public final class SecretKeys {
     return isImported(key) && statusOf(key) == AccessKey.Status.UNPROTECTED
         ? encrypt(key.toBuilder().setFingerprint(fingerprint).build(), secretKeyOf(key))
         : key;
+  }
+
+  /** How many of the stored keys were created under another secret file. */
+  @Internal
+  public long countUnusable(Rows rows) {
+    return AccessKeyTable.all(rows).stream()
+        .filter(key -> statusOf(key) == AccessKey.Status.WRONG_SECRET)
+        .count();
   }
 
   AccessKey.Status statusOf(AccessKeyRecord key) {

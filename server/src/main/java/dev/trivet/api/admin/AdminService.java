@@ -1,15 +1,17 @@
 package dev.trivet.api.admin;
 
 import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.health.ClusterVerdict;
-import dev.trivet.api.health.MappedConflicts;
-import dev.trivet.api.health.WebhookFindings;
+import dev.trivet.api.health.StateFindings;
+import dev.trivet.api.health.Viewer;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
+import dev.trivet.internal.Internal;
 import dev.trivet.layout.LayoutProgress;
 import dev.trivet.layout.SizeCache;
 import dev.trivet.peer.Member;
@@ -34,7 +36,6 @@ import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.replicate.CommandLog;
@@ -45,11 +46,10 @@ import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.internal.standby.StandbyState;
-import dev.trivet.state.internal.webhooks.WebhookRows;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
-import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
+import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -58,7 +58,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Trivet's Admin service.
@@ -82,6 +84,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final LayoutProgress progress;
   private final About about;
   private final AuthInterceptor authInterceptor;
+  private volatile ToLongFunction<Rows> unusableAccessKeys = _ -> 0;
 
   /**
    * This node's description of itself.
@@ -124,6 +127,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    * up to a second.
    */
   public ClusterStatusResponse currentStatus() {
+    return statusFor(this::caller);
+  }
+
+  /** The same with all names, for the webhooks, which only root can set. */
+  @Internal
+  public ClusterStatusResponse statusForRoot() {
+    return statusFor(_ -> Viewer.ROOT);
+  }
+
+  /** Lets the verdict count the access keys that this node cannot use. */
+  @Internal
+  public void checkAccessKeys(ToLongFunction<Rows> countUnusable) {
+    unusableAccessKeys = countUnusable;
+  }
+
+  private ClusterStatusResponse statusFor(Function<Rows, Viewer> viewers) {
     space.refresh();
     List<Member> configured = membership.members();
     Map<Long, ObserveNodeResponse> responses = reports.of(configured);
@@ -135,15 +154,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder();
     ClusterVerdict.Alarms alarms;
     List<String> blocked;
-    List<Finding> others = new ArrayList<>();
+    List<Finding> others;
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
               Counter.SPACE_ALARMS.in(view) > 0, Counter.CORRUPT_ALARMS.in(view) > 0);
-      blocked = journals.volumes(view).stream().map(volume -> visibleName(view, volume)).toList();
-      others.addAll(
-          MappedConflicts.findings(VolumeQueries.volumes(view), each -> visibleName(view, each)));
-      others.addAll(WebhookFindings.of(WebhookRows.active(view), about.clock().millis()));
+      Viewer viewer = viewers.apply(view);
+      blocked = journals.volumes(view).stream().map(viewer::nameOf).toList();
+      others =
+          StateFindings.of(
+              view, viewer, unusableAccessKeys.applyAsLong(view), about.clock().millis());
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
@@ -174,12 +194,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked, others)).build();
   }
 
-  private String visibleName(ReadView view, VolumeRecord volume) {
+  private Viewer caller(Rows rows) {
     try {
-      return authInterceptor.caller().storage(view).mayRead(volume) ? volume.getName() : "";
+      Caller caller = authInterceptor.caller();
+      return caller.restrictedUser(rows) == null
+          ? Viewer.ROOT
+          : new Viewer(/* isRoot= */ false, caller.storage(rows));
     } catch (TrivetException _) {
-      // The metrics and the console's login page have no user.
-      return "";
+      return Viewer.ANONYMOUS;
     }
   }
 
@@ -324,6 +346,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .setScrubProblems(answer.getScrubProblems())
             .setMaxFeatureLevel(answer.getMaxFeatureLevel())
             .setIsPeerPortOpen(answer.getIsPeerPortOpen());
+        if (answer.hasConditions()) {
+          status.setConditions(answer.getConditions());
+        }
       }
       all.add(status.build());
     }

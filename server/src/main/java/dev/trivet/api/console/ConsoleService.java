@@ -1,6 +1,10 @@
 package dev.trivet.api.console;
 
 import com.google.common.base.Suppliers;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
@@ -23,10 +27,14 @@ import java.util.function.Supplier;
 
 /** The methods that only the console needs. They may block, and run on virtual threads. */
 public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
-  /** However many consoles are open, the other nodes are asked at most this often. */
+  /** However many consoles a user has open, the other nodes are asked at most this often. */
   private static final Duration STATUS_LIFETIME = Duration.ofSeconds(1);
 
-  private final Supplier<ClusterStatusResponse> status;
+  private static final int MAX_CACHED_USERS = 100;
+
+  /** By user, because a verdict names only what the caller who loaded it may see. */
+  private final LoadingCache<String, ClusterStatusResponse> statuses;
+
   private final Supplier<Capacity> capacity;
   private final Store store;
   private final AuthInterceptor auth;
@@ -42,7 +50,11 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
       AuthInterceptor auth,
       int s3Port,
       InstantSource clock) {
-    this.status = Suppliers.memoizeWithExpiration(status::get, STATUS_LIFETIME)::get;
+    this.statuses =
+        CacheBuilder.newBuilder()
+            .maximumSize(MAX_CACHED_USERS)
+            .expireAfterWrite(STATUS_LIFETIME)
+            .build(CacheLoader.from(status::get));
     this.capacity =
         Suppliers.memoizeWithExpiration(() -> CapacityTotals.of(store), STATUS_LIFETIME)::get;
     this.store = store;
@@ -57,9 +69,9 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
   }
 
   private Overview overview() {
-    ClusterStatusResponse current = status.get();
     Overview.Builder overview = Overview.newBuilder().setIsAuthEnabled(auth.isOn());
     boolean isAdmitted = identify(overview);
+    ClusterStatusResponse current = statusOf(overview.getUser());
     Verdict verdict = current.getVerdict();
     if (isAdmitted) {
       overview.setStatus(current).setS3Port(s3Port).setCapacity(capacity.get());
@@ -68,6 +80,14 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
       overview.setVerdict(verdict);
     }
     return overview.build();
+  }
+
+  private ClusterStatusResponse statusOf(String user) {
+    try {
+      return statuses.getUnchecked(user);
+    } catch (UncheckedExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   /** Adds who the caller is. Returns false if the caller has to log in. */

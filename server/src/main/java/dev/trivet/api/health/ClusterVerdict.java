@@ -95,6 +95,7 @@ public final class ClusterVerdict {
     unreachableCopies(unready).ifPresent(findings::add);
     findings.addAll(unready);
     tooFewVoters().ifPresent(findings::add);
+    findings.addAll(NodeFindings.of(status.getMembersList(), status.getClockMillis()));
     findings.addAll(others);
     findings.addAll(DutyFindings.of(status.getMembersList()));
     Findings.ofMoves(status.getLayout()).ifPresent(findings::add);
@@ -105,7 +106,11 @@ public final class ClusterVerdict {
             : Findings.ofBackups(status.getBackup(), status.getClockMillis()));
     status.getMembersList().forEach(member -> joining(member).ifPresent(findings::add));
     Findings.ofKeyHistory(status).ifPresent(findings::add);
-    findings.sort(Comparator.comparing(Finding::getLevel).reversed());
+    // A backup that is missing, old or failed matters more than where the others are.
+    findings.sort(
+        Comparator.comparing(Finding::getLevel)
+            .reversed()
+            .thenComparing(finding -> finding.getKind() == Kind.BACKUP_LOCAL));
     return verdict(summary(findings, unready), findings).setHasQuorum(true).build();
   }
 

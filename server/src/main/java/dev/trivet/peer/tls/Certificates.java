@@ -3,19 +3,24 @@ package dev.trivet.peer.tls;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Date;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,6 +84,23 @@ public final class Certificates {
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Comparator.naturalOrder())
         .orElseThrow();
+  }
+
+  /**
+   * The certificate whose expiry first ends this port's handshakes: one of its chain, or the CA
+   * that signed the chain. Of several versions of that CA, the one that lasts longest counts.
+   */
+  @Internal
+  public X509Certificate firstToExpire() {
+    Material material = current().material();
+    Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
+    X509ExtendedTrustManager trust = material.trust();
+    X500Principal issuer = material.chain().getLast().getIssuerX500Principal();
+    Optional<X509Certificate> authority =
+        Stream.of(trust == null ? new X509Certificate[0] : trust.getAcceptedIssuers())
+            .filter(candidate -> candidate.getSubjectX500Principal().equals(issuer))
+            .max(byExpiry);
+    return Stream.concat(material.chain().stream(), authority.stream()).min(byExpiry).orElseThrow();
   }
 
   /** A key manager that presents the current certificate, as a client or a server. */

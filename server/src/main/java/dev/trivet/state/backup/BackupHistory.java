@@ -3,6 +3,7 @@ package dev.trivet.state.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.HistoryUpdate;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The newest backups that exist, as the commands that made and pruned them have reported. Nodes
@@ -42,6 +44,13 @@ public final class BackupHistory {
     }
     records.sort(Comparator.comparingLong(BackupRecord::getTakenMillis).reversed());
     return records;
+  }
+
+  /** Null if that backup is not recorded. */
+  @Internal
+  public static @Nullable BackupRecord find(Rows rows, String id) {
+    byte[] row = rows.get(Table.BACKUP, key(id));
+    return row == null ? null : BackupRuns.parse(BackupRecord.parser(), row);
   }
 
   static Outcome update(EntryContext context, HistoryUpdate update) {

@@ -66,6 +66,7 @@ public final class FeatureLevel {
     if (command.getStandby().getPromote().getRevisionBump() != 0
         || command.getRestoreStep().getFinish().getRevisionBump() != 0
         || command.getRestore().getEnd().getRevisionBump() != 0
+        || command.getBackupRun().getHistory().getAdded().getSiteValue() != 0
         || command.getWebhook().getSet().getSettings().hasCaCertificates()) {
       return VERSION_0_5;
     }

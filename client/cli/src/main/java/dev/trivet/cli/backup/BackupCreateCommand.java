@@ -70,6 +70,11 @@ final class BackupCreateCommand implements Callable<Integer> {
           "With --every: after a backup, read and check the repository if that was last done this long ago.")
   private @Nullable String verifyEvery;
 
+  @Option(
+      names = "--offsite",
+      description = "Tell the verdict that the repository outlives the cluster's servers.")
+  private boolean isOffsite;
+
   @Override
   public Integer call() throws InterruptedException {
     Retention retention = keep.retention();
@@ -140,7 +145,7 @@ final class BackupCreateCommand implements Callable<Integer> {
     BackupSummary backup;
     try (TerminalProgress progress = new TerminalProgress(output);
         TrivetClient client = connection.connect()) {
-      backup = BackupTransfer.run(client, storage, repo.options(progress));
+      backup = BackupTransfer.run(client, storage, repo.options(progress), isOffsite);
     }
     output.show(
         () -> backup, () -> List.of(backup.getId()), () -> output.line(describe(backup, storage)));

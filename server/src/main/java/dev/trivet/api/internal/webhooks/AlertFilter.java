@@ -83,6 +83,8 @@ final class AlertFilter {
       add(problems, kind, finding.getLevel());
       if (kind == Finding.Kind.MEMBER_DOWN) {
         add(problems, Finding.Kind.MEMBER_BEHIND, Verdict.Level.WARNING);
+      } else if (kind == Finding.Kind.QUOTA_FULL) {
+        add(problems, Finding.Kind.QUOTA_LOW, Verdict.Level.WARNING);
       } else if (finding.getLevel() == Verdict.Level.CRITICAL) {
         add(
             problems,
