@@ -110,6 +110,7 @@ final class OutputFormsIT {
           Use.refused("bucket import", "no-url " + S3_KEY, 2),
           Use.of("bench mount", "SCRATCH --rows create-sync-1 --seconds 0.1", "[0-9.]+\n"),
           Use.of("bench site", "SCRATCH --rows page --seconds 0.1 --warm-up 0", "[0-9.]+\n"),
+          Use.of("bench apps", "SCRATCH --rows git-push --seconds 0.1 --warm-up 0", "[0-9.]+\n"),
           Use.of("volume create", "form-@", "form-[0-9]+\n"),
           Use.of("volume inspect", "kept", "0\n"),
           Use.of("volume clone", "kept copy-@", "copy-[0-9]+\n"),
@@ -400,7 +401,7 @@ final class OutputFormsIT {
     String first = words.getFirst();
     if (!List.of("version", "completion").contains(first)
         && !words.contains("verify")
-        && Stream.of("bench mount", "bench site", "backup ls", "backup prune")
+        && Stream.of("bench mount", "bench site", "bench apps", "backup ls", "backup prune")
             .noneMatch(command::startsWith)
         && !command.contains(S3_KEY)) {
       words.addAll(List.of("--endpoints", cluster.endpoints().getFirst()));

@@ -1,4 +1,4 @@
-/** The timing and the temporary directories that the benchmarks of file systems have in common. */
+/** What the benchmarks of file systems have in common: timing, programs and workspaces. */
 @NullMarked
 package dev.trivet.bench.internal;
 

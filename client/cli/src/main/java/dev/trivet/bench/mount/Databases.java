@@ -2,6 +2,7 @@ package dev.trivet.bench.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.bench.internal.Programs;
 import dev.trivet.bench.internal.Rate;
 import dev.trivet.bench.internal.Stopwatch;
 import java.io.BufferedReader;

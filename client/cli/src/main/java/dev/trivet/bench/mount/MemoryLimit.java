@@ -1,5 +1,6 @@
 package dev.trivet.bench.mount;
 
+import dev.trivet.bench.internal.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

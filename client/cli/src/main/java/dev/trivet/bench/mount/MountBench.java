@@ -1,5 +1,6 @@
 package dev.trivet.bench.mount;
 
+import dev.trivet.bench.internal.Programs;
 import dev.trivet.bench.internal.Rate;
 import dev.trivet.bench.internal.Stopwatch;
 import dev.trivet.bench.internal.Workspace;

@@ -3,6 +3,7 @@ package dev.trivet.bench.mount;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.trivet.bench.internal.Programs;
 import dev.trivet.bench.internal.Rate;
 import dev.trivet.bench.internal.Stopwatch;
 import java.io.FileInputStream;

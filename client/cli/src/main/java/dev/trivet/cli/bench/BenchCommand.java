@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
       BenchChurnCommand.class,
       BenchMountCommand.class,
       BenchSiteCommand.class,
+      BenchAppsCommand.class,
       BenchS3Command.class
     })
 public final class BenchCommand {}

@@ -1,4 +1,4 @@
-package dev.trivet.bench.mount;
+package dev.trivet.bench.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Finds and runs other programs. */
-final class Programs {
+public final class Programs {
   /** A row cannot run on this machine; the message says why. */
-  static final class MissingException extends IOException {
+  public static final class MissingException extends IOException {
     private static final long serialVersionUID = 1;
 
-    MissingException(String reason) {
+    public MissingException(String reason) {
       super(reason);
     }
   }
@@ -23,7 +23,7 @@ final class Programs {
   private Programs() {}
 
   /** The program in the first of these directories that has it, or else on the PATH. */
-  static Path find(String name, Path... first) throws MissingException {
+  public static Path find(String name, Path... first) throws MissingException {
     String path = System.getenv().getOrDefault("PATH", "");
     return Stream.concat(Stream.of(first), Stream.of(path.split(File.pathSeparator)).map(Path::of))
         .map(directory -> directory.resolve(name).toAbsolutePath())
@@ -32,12 +32,13 @@ final class Programs {
         .orElseThrow(() -> new MissingException(name + " is not installed"));
   }
 
-  static String run(String name, Object... arguments) throws IOException, InterruptedException {
+  public static String run(String name, Object... arguments)
+      throws IOException, InterruptedException {
     return run(Stream.concat(Stream.of(find(name)), Stream.of(arguments)).toList());
   }
 
   /** Runs a command and returns its output; fails with that output unless it exits with 0. */
-  static String run(List<?> command) throws IOException, InterruptedException {
+  public static String run(List<?> command) throws IOException, InterruptedException {
     List<String> words = command.stream().map(String::valueOf).toList();
     Process process =
         new ProcessBuilder(words).directory(new File("/")).redirectErrorStream(true).start();
