@@ -100,8 +100,13 @@ final class StorageCommands {
       case COMMIT_MANIFEST -> ObjectCommands.commitManifest(context, command.getCommitManifest());
       case DELETE_OBJECT -> ObjectCommands.deleteObject(context, command.getDeleteObject());
       case SET_BUCKET_OWNER -> ObjectCommands.setOwner(context, command.getSetBucketOwner());
-      case CREATE_VOLUME ->
-          VolumeCommands.createVolume(context, command.getCreateVolume(), access.owner());
+      case CREATE_VOLUME -> {
+        String from = command.getCreateVolume().getFrom();
+        VolumeRecord source =
+            from.isEmpty() ? null : VolumeQueries.volume(context.rows(), volumeIn(from));
+        yield VolumeCommands.createVolume(
+            context, command.getCreateVolume(), access.ownerOfVolume(source));
+      }
       case DELETE_VOLUME -> VolumeCommands.deleteVolume(context, command.getDeleteVolume());
       case UPDATE_VOLUME -> VolumeCommands.updateVolume(context, command.getUpdateVolume());
       case UNDELETE_VOLUME ->

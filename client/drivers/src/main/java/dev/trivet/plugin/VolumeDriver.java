@@ -74,8 +74,16 @@ final class VolumeDriver {
         default -> null;
       };
     } catch (TrivetException e) {
-      return error(e.getMessage() + " (next: " + e.code().nextStep() + ")");
+      return error(e.getMessage() + " (next: " + nextStep(e, field(request, "Name")) + ")");
     }
+  }
+
+  private static String nextStep(TrivetException failure, String volume) {
+    return failure.code() == ErrorCode.PERMISSION_DENIED && !volume.isEmpty()
+        ? ("as root, give the volume to the driver's user with 'trivet volume update %s --owner USER';"
+                + " on a swarm that user is 'volumes'")
+            .formatted(volume)
+        : failure.code().nextStep();
   }
 
   static Struct error(String message) {

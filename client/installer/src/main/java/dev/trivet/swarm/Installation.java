@@ -322,6 +322,9 @@ public final class Installation {
             () -> stacks.deployDriver(image, isSecure, variables));
       }
       boolean hasAuthentication = cluster.logIn();
+      if (managesUsers) {
+        users.markDriver();
+      }
       Path settings =
           new ClientConfiguration(session.options().clientDirectory())
               .write(

@@ -1,5 +1,6 @@
 package dev.trivet.swarm;
 
+import dev.trivet.swarm.internal.Users;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Service;
@@ -43,8 +44,9 @@ public final class Upgrade {
             session.manager(),
             imageName.isBlank() && Image.isWrapped() ? deployedName(deployment) : imageName);
     Image previous = previous(deployment, next);
+    Credentials credentials = Credentials.read(session, deployment);
     try (ClusterConnection cluster =
-        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment))) {
+        new ClusterConnection(session, deployment.hosts(), credentials)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
       Preflight preflight = new Preflight(session, next);
@@ -72,6 +74,10 @@ public final class Upgrade {
       programs.updateFirewalls(deployment.usableServers());
       if (finalizes) {
         nodes.awaitHealthy(deployment.numbers());
+        // The users of a cluster that was deployed by hand are left to its operator.
+        if (!credentials.rootPassword().isEmpty()) {
+          new Users(session, cluster).markDriver();
+        }
         progress.say("finalize the upgrade");
         return cluster.client().settings().finalizeUpgrade().getFeatureLevel();
       }

@@ -1,5 +1,6 @@
 package dev.trivet.state.auth;
 
+import dev.trivet.internal.DriverRole;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
@@ -33,12 +34,15 @@ public final class AccessRules {
   private final boolean isClosed;
   private final long revision;
   private final Map<String, User> users;
+  private final List<String> driverUsers;
 
   private AccessRules(boolean isEnabled, boolean isClosed, long revision, Map<String, User> users) {
     this.isEnabled = isEnabled;
     this.isClosed = isClosed;
     this.revision = revision;
     this.users = users;
+    this.driverUsers =
+        users.keySet().stream().filter(user -> hasRole(user, DriverRole.NAME)).sorted().toList();
   }
 
   /** Builds the rules from the stored rows. */
@@ -74,6 +78,11 @@ public final class AccessRules {
   public boolean hasRole(String user, String role) {
     User known = users.get(user);
     return known != null && known.roleNames.contains(role);
+  }
+
+  /** The only user with the volume driver's role; null if there is none, or several. */
+  @Nullable String driverUser() {
+    return driverUsers.size() == 1 ? driverUsers.getFirst() : null;
   }
 
   /** Requires that the caller was authenticated at the current auth revision. */

@@ -1,5 +1,7 @@
 package dev.trivet.state.auth;
 
+import org.jspecify.annotations.Nullable;
+import dev.trivet.internal.Internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
@@ -41,6 +43,26 @@ public final class StorageAccess {
   public String owner() {
     boolean hasOwners = FeatureLevel.in(rows) >= FeatureLevel.STORAGE_CONTROL;
     return hasOwners && rules.isEnabled() ? caller.getUser() : "";
+  }
+
+  /**
+   * The owner of a volume that the caller creates. Root's goes to the volume driver's user, so that
+   * containers can use it, unless it is a clone of data that this user may not read.
+   *
+   * @param source null unless the volume is a clone
+   */
+  @Internal
+  public String ownerOfVolume(@Nullable VolumeRecord source) {
+    String driver = rules.driverUser();
+    if (driver == null
+        || FeatureLevel.in(rows) < FeatureLevel.VERSION_0_5
+        || rules.refuseRoot(caller) != null) {
+      return owner();
+    }
+    Asker asDriver = caller.toBuilder().setUser(driver).build();
+    return source == null || new StorageAccess(rules, rows, asDriver).mayRead(source)
+        ? driver
+        : owner();
   }
 
   public boolean mayRead(VolumeRecord volume) {

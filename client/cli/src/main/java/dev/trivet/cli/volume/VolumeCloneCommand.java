@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
 final class VolumeCloneCommand implements Callable<Integer> {
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
+  @Mixin private final OwnerOption owner = new OwnerOption();
 
   @Parameters(
       paramLabel = "SOURCE",
@@ -53,7 +54,7 @@ final class VolumeCloneCommand implements Callable<Integer> {
             .setIfAbsent(ifAbsent)
             .build();
     try (TrivetClient client = connection.connect()) {
-      VolumeOutput.print(client.volumes().create(request), output);
+      VolumeOutput.print(owner.create(client, request), output);
       return 0;
     }
   }

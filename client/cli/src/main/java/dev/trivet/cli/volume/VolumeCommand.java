@@ -78,6 +78,7 @@ public final class VolumeCommand {
                       + " changes the files that only it uses as on an exclusive volume; faster.")
           @Nullable String sharing,
       @Mixin RootDirectoryOptions rootOptions,
+      @Mixin OwnerOption owner,
       @Option(names = "--if-absent", description = "Succeed if the volume already exists.")
           boolean ifAbsent) {
     long quotaBytes = Quantities.size("--quota", quota, output::hint);
@@ -97,7 +98,7 @@ public final class VolumeCommand {
       if (root != null) {
         request.setRoot(root);
       }
-      VolumeOutput.print(client.volumes().create(request.build()), output);
+      VolumeOutput.print(owner.create(client, request.build()), output);
       return 0;
     }
   }

@@ -1,5 +1,7 @@
 package dev.trivet.swarm.internal;
 
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.internal.DriverRole;
 import dev.trivet.client.Access;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -58,7 +60,7 @@ public final class Users {
     }
   }
 
-  /** The driver needs no role: it owns the volumes that it creates. */
+  /** The driver needs no permissions: it owns the volumes that it creates. */
   public void addDriver(String password) {
     Access access = cluster.client().access();
     if (!access.users().contains(DRIVER)) {
@@ -67,6 +69,35 @@ public final class Users {
           .change(
               "create the user " + DRIVER + " for the volume driver",
               () -> access.addUser(DRIVER, password));
+    }
+  }
+
+  /** Gives the deployed driver's user its role. A standby gets its roles from its backups. */
+  public void markDriver() {
+    Service agent = Deployment.require(session).agent();
+    String user = agent == null ? "" : agent.variable("TRIVET_USER");
+    Access access = cluster.client().access();
+    if (user.equals(ROOT)
+        || !access.users().contains(user)
+        || access.rolesOf(user).contains(DriverRole.NAME)) {
+      return;
+    }
+    try {
+      session
+          .progress()
+          .change(
+              "give the user %s the role %s".formatted(user, DriverRole.NAME),
+              () -> {
+                if (!access.roles().contains(DriverRole.NAME)) {
+                  access.addRole(DriverRole.NAME);
+                }
+                access.grantRole(user, DriverRole.NAME);
+              });
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.STANDBY) {
+        throw e;
+      }
+      session.progress().say("a standby cannot; run 'trivet swarm install' after its promotion");
     }
   }
 

@@ -1,0 +1,11 @@
+package dev.trivet.internal;
+
+/**
+ * The role that marks the volume driver's user. It needs no permissions. From feature level 8 on,
+ * its only user owns the volumes that root creates.
+ */
+public final class DriverRole {
+  public static final String NAME = "volume-driver";
+
+  private DriverRole() {}
+}
