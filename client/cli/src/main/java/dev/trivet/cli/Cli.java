@@ -166,9 +166,13 @@ public final class Cli {
 
   /** The top-level command that the arguments name, without parsing them; empty if none. */
   public static String commandName(String... arguments) {
-    String first = arguments.length == 0 ? "" : arguments[0];
-    int at = first.equals("--config") ? 2 : first.startsWith("--config=") ? 1 : 0;
+    int at = commandIndex(arguments);
     return at < arguments.length ? arguments[at] : "";
+  }
+
+  private static int commandIndex(String[] arguments) {
+    String first = arguments.length == 0 ? "" : arguments[0];
+    return first.equals("--config") ? 2 : first.startsWith("--config=") ? 1 : 0;
   }
 
   /**
@@ -185,9 +189,10 @@ public final class Cli {
 
   static int execute(
       CommandLine commandLine,
-      String[] arguments,
+      String[] typed,
       Map<String, String> environment,
       Supplier<CommandLine> all) {
+    String[] arguments = withoutShorthand(typed);
     // Node addresses change, so DNS results are cached for a few seconds only. gRPC has its own
     // cache, which follows the system property of the same name and defaults to 30 s.
     Security.setProperty(NAME_SECONDS, "5");
@@ -212,6 +217,22 @@ public final class Cli {
     } catch (TrivetException e) {
       return Errors.tell(commandLine.getErr(), e, arguments, output);
     }
+  }
+
+  /** Spells out {@code help [COMMAND]} and {@code status}, which people try first. */
+  private static String[] withoutShorthand(String[] typed) {
+    List<String> words = new ArrayList<>(List.of(typed));
+    int at = commandIndex(typed);
+    if (commandName(typed).equals("help")) {
+      words.remove(at);
+      if (!words.contains("--help") && !words.contains("-h")) {
+        words.add("--help");
+      }
+    }
+    if (at < words.size() && words.get(at).equals("status")) {
+      words.add(at, "cluster");
+    }
+    return words.toArray(String[]::new);
   }
 
   @Command(

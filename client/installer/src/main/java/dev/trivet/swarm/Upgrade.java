@@ -1,6 +1,5 @@
 package dev.trivet.swarm;
 
-import dev.trivet.swarm.internal.Users;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Service;
@@ -15,6 +14,7 @@ import dev.trivet.swarm.internal.Nodes;
 import dev.trivet.swarm.internal.Preflight;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.Users;
 import dev.trivet.swarm.internal.operations.Heartbeat;
 import java.util.List;
 import java.util.function.Consumer;

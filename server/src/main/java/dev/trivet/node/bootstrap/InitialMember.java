@@ -9,17 +9,19 @@ public record InitialMember(String name, Addresses addresses) {
   /** Addresses of a node's three ports, each host:port. */
   public record Addresses(String raft, String peer, String client) {
     public Addresses {
-      requireHostAndPort(raft);
-      requireHostAndPort(peer);
-      requireHostAndPort(client);
+      requireHostAndPort("raft", raft);
+      requireHostAndPort("peer", peer);
+      requireHostAndPort("client", client);
     }
 
-    private static void requireHostAndPort(String address) {
+    private static void requireHostAndPort(String port, String address) {
       int colon = address.lastIndexOf(':');
       if (colon < 1
           || !address.substring(colon + 1).matches("[0-9]{1,5}")
           || Integer.parseInt(address.substring(colon + 1)) > 65_535) {
-        throw new IllegalArgumentException("an address is host:port: got '" + address + "'");
+        throw new IllegalArgumentException(
+            "the %1$s address (--%1$s, serve.%1$s) must be host:port: got '%2$s'"
+                .formatted(port, address));
       }
     }
   }

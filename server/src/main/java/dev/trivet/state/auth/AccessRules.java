@@ -1,8 +1,8 @@
 package dev.trivet.state.auth;
 
-import dev.trivet.internal.DriverRole;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.RoleRecord;

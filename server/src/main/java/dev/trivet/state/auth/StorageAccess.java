@@ -1,8 +1,7 @@
 package dev.trivet.state.auth;
 
-import org.jspecify.annotations.Nullable;
-import dev.trivet.internal.Internal;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
@@ -12,6 +11,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one caller may do with volumes and buckets.

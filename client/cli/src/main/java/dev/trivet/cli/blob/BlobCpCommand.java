@@ -60,8 +60,7 @@ final class BlobCpCommand implements Callable<Integer> {
   @Option(
       names = "--content-type",
       paramLabel = "TYPE",
-      defaultValue = "application/octet-stream",
-      description = "Content type to store with the blob (default: ${DEFAULT-VALUE}).")
+      description = "Content type to store with the blob (default: by the key's extension).")
   private String contentType = "";
 
   @Option(
@@ -113,7 +112,7 @@ final class BlobCpCommand implements Callable<Integer> {
         PutBlobHeader.newBuilder()
             .setBucket(target.bucket())
             .setKey(target.key())
-            .setContentType(contentType)
+            .setContentType(ContentTypes.of(target.key(), contentType))
             .build();
     FileUpload upload = new FileUpload(client.blobs(), header, partBytes);
     try {

@@ -43,12 +43,7 @@ final class BlobSyncCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     TreeTransfer.Options options =
         new TreeTransfer.Options(
-            true,
-            deletes,
-            isDryRun,
-            createsBucket,
-            "application/octet-stream",
-            partSize.bytes(output));
+            true, deletes, isDryRun, createsBucket, /* contentType= */ "", partSize.bytes(output));
     try (TrivetClient client = connection.connect()) {
       return TreeTransfer.run(client.blobs(), output, options, source, destination);
     }

@@ -176,7 +176,7 @@ final class TreeTransfer {
           PutBlobHeader.newBuilder()
               .setBucket(bucket)
               .setKey(prefix + name)
-              .setContentType(options.contentType())
+              .setContentType(ContentTypes.of(name, options.contentType()))
               .build();
       size =
           new FileUpload(blobs, header, options.partBytes())

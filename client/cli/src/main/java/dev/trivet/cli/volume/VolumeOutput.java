@@ -42,7 +42,7 @@ final class VolumeOutput {
       table.row(
           volume.getName(),
           volume.getUsedBytes(),
-          quota(volume),
+          shortQuota(volume),
           volume.getInodeCount(),
           mounted(volume),
           Instant.ofEpochMilli(volume.getCreatedMillis()),
@@ -154,5 +154,13 @@ final class VolumeOutput {
 
   private static String quota(VolumeRecord volume) {
     return volume.getQuotaBytes() == 0 ? "none" : Long.toString(volume.getQuotaBytes());
+  }
+
+  /** Exact, in one word, and in a form that --quota accepts. */
+  private static String shortQuota(VolumeRecord volume) {
+    long bytes = volume.getQuotaBytes();
+    List<String> units = List.of("", "KiB", "MiB", "GiB", "TiB", "PiB");
+    int power = Math.min(Long.numberOfTrailingZeros(bytes) / 10, units.size() - 1);
+    return bytes <= 0 ? quota(volume) : (bytes >> (10 * power)) + units.get(power);
   }
 }

@@ -1,12 +1,12 @@
 package dev.trivet.swarm.internal;
 
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.internal.DriverRole;
 import dev.trivet.client.Access;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
+import dev.trivet.swarm.docker.Service;
 import java.util.ArrayList;
 import java.util.List;
 
