@@ -58,8 +58,10 @@ import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.scrub.ErasureService;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.api.volumes.FramedReads;
+import dev.trivet.api.volumes.FramedSessions;
 import dev.trivet.api.volumes.FramedUploads;
 import dev.trivet.api.volumes.JournalAwareLog;
+import dev.trivet.api.volumes.MountSessionsService;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
@@ -67,6 +69,9 @@ import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.internal.Internal;
 import dev.trivet.lessor.Lessor;
+import dev.trivet.lessor.internal.locks.LeaderLocks;
+import dev.trivet.lessor.internal.locks.LockDecisions;
+import dev.trivet.lessor.internal.locks.LockForwarding;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
@@ -178,7 +183,12 @@ public final class ClientApi implements AutoCloseable {
 
   /** Creates the services and starts their background tasks. */
   public static ClientApi open(Floors floors) {
-    return open(floors, DutyRunner.standalone(), WATCH_IDLE);
+    LeaderLocks locks = new LeaderLocks(floors.log(), floors.store(), System::nanoTime);
+    return open(
+        floors,
+        new LockForwarding(floors.log(), locks, floors.peers()),
+        DutyRunner.standalone(),
+        WATCH_IDLE);
   }
 
   /**
@@ -187,7 +197,8 @@ public final class ClientApi implements AutoCloseable {
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    */
   @Internal
-  public static ClientApi open(Floors floors, DutyRunner runner, Duration watchIdle) {
+  public static ClientApi open(
+      Floors floors, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
     KnownLeader leader = new KnownLeader(floors.log());
     LeaderRequirement requirement = new LeaderRequirement(leader);
     Headers headers = new Headers(floors.clusterId(), floors.self(), leader);
@@ -294,6 +305,10 @@ public final class ClientApi implements AutoCloseable {
             authInterceptor,
             floors.featureLevel());
     FramedUploads.register(frames, volumes, monitoring.requests());
+    SharedMountsService mounts =
+        new SharedMountsService(log, floors.store(), floors.hub().mountSignals(), authInterceptor);
+    MountSessionsService sessions = new MountSessionsService(mounts, locks);
+    new FramedSessions(volumes, mounts, sessions, monitoring.requests()).register(frames);
     List<BindableService> services =
         List.of(
             keys,
@@ -311,8 +326,8 @@ public final class ClientApi implements AutoCloseable {
             new TransfersService(log, objects, authInterceptor),
             new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
             volumes,
-            new SharedMountsService(
-                log, floors.store(), floors.hub().mountSignals(), authInterceptor),
+            mounts,
+            sessions,
             admin,
             new BackupsService(
                 patient,

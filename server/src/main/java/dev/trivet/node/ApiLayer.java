@@ -45,7 +45,12 @@ public final class ApiLayer {
       Duration watchIdle,
       UnaryOperator<FrameHandler> aroundAppends) {
     ClientApi api =
-        node.own(ClientApi.open(floors(node, options, below), node.runner(), watchIdle));
+        node.own(
+            ClientApi.open(
+                floors(node, options, below),
+                below.replication().locks(),
+                node.runner(),
+                watchIdle));
     DataLayer data = below.data();
     api.frames()
         .register(

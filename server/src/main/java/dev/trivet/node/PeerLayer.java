@@ -69,6 +69,7 @@ public record PeerLayer(
             List.of(
                 replica.peerService(),
                 replication.lessor().peerService(),
+                replication.locks().peerService(),
                 data.journals().service(),
                 data.extentService(),
                 data.scrub(),

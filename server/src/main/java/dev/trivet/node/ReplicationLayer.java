@@ -2,6 +2,8 @@ package dev.trivet.node;
 
 import dev.trivet.internal.Internal;
 import dev.trivet.lessor.Lessor;
+import dev.trivet.lessor.internal.locks.LeaderLocks;
+import dev.trivet.lessor.internal.locks.LockForwarding;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.PendingJoins;
 import dev.trivet.replicate.ReplicaConfig;
@@ -13,10 +15,17 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A node's replica of the log, and the watches and leases that follow what it applies. */
+/**
+ * A node's replica of the log, and the watches, leases and file locks that follow what it applies.
+ */
 @Internal
 public record ReplicationLayer(
-    Replica replica, PendingJoins pendingJoins, StoreEvents events, WatchHub hub, Lessor lessor) {
+    Replica replica,
+    PendingJoins pendingJoins,
+    StoreEvents events,
+    WatchHub hub,
+    Lessor lessor,
+    LockForwarding locks) {
 
   /**
    * Starts these parts.
@@ -49,6 +58,14 @@ public record ReplicationLayer(
     node.runner().excuseUnavailabilityWhile(() -> !replica.leadership().isSelf());
     hub.start(node.onFatal());
     lessor.start(replica, node.runner());
-    return new ReplicationLayer(replica, pendingJoins, events, hub, lessor);
+    LeaderLocks locks = new LeaderLocks(replica, storage.store(), System::nanoTime);
+    node.own(node.runner().start(locks.newSweep()));
+    return new ReplicationLayer(
+        replica,
+        pendingJoins,
+        events,
+        hub,
+        lessor,
+        new LockForwarding(replica, locks, storage.channels()));
   }
 }

@@ -1,9 +1,14 @@
 package dev.trivet.watch;
 
+import dev.trivet.internal.Internal;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +21,18 @@ public final class MountSignals {
   private final AtomicReferenceArray<@Nullable CountDownLatch> slots =
       new AtomicReferenceArray<>(SLOTS);
   private final AtomicInteger waiting = new AtomicInteger();
+  private final Map<Long, List<Listener>> listeners = new ConcurrentHashMap<>();
+
+  /**
+   * Is told of one volume's events. Its methods may run on the apply thread, and must not block.
+   */
+  @Internal
+  public interface Listener {
+    void changed();
+
+    /** A mount has acknowledged changes, and nothing else has happened. */
+    void acknowledged();
+  }
 
   /** A change that may have happened since {@link #next} was called. */
   public final class Signal {
@@ -43,8 +60,36 @@ public final class MountSignals {
     return new Signal(present == null ? fresh : present);
   }
 
-  /** Wakes the requests that wait for this volume. */
+  /** Adds a listener, and returns what removes it. */
+  @Internal
+  public Runnable listen(long volume, Listener listener) {
+    listeners.merge(
+        volume,
+        List.of(listener),
+        (some, added) -> Stream.concat(some.stream(), added.stream()).toList());
+    return () ->
+        listeners.computeIfPresent(
+            volume,
+            (_, all) -> {
+              List<Listener> others = all.stream().filter(each -> !each.equals(listener)).toList();
+              return others.isEmpty() ? null : others;
+            });
+  }
+
+  /** Wakes the requests and listeners that wait for this volume. */
   public void changed(long volume) {
+    wakeRequests(volume);
+    listeners.getOrDefault(volume, List.of()).forEach(Listener::changed);
+  }
+
+  /** As {@link #changed}, for an acknowledgement that is not in the log. */
+  @Internal
+  public void acknowledged(long volume) {
+    wakeRequests(volume);
+    listeners.getOrDefault(volume, List.of()).forEach(Listener::acknowledged);
+  }
+
+  private void wakeRequests(long volume) {
     CountDownLatch latch = slots.getAndSet(Math.floorMod(volume, SLOTS), null);
     if (latch != null) {
       latch.countDown();
@@ -52,6 +97,6 @@ public final class MountSignals {
   }
 
   boolean isAwaited() {
-    return waiting.get() > 0;
+    return waiting.get() > 0 || !listeners.isEmpty();
   }
 }

@@ -114,7 +114,7 @@ final class AuditedCalls {
     add(ALWAYS, "trivet.erasure.v1.Erasure", "StartErasure");
     add(NEVER, "trivet.scrub.v1.Scrub", "GetScrub");
     add(ALWAYS, "trivet.scrub.v1.Scrub", "StartScrub");
-    add(NEVER, "trivet.sharing.v1.SharedMounts", "ReadShared UpdateMount FollowChanges");
+    add(NEVER, "trivet.sessions.v1.MountSessions", "RequestLocks Acknowledge");
   }
 
   private AuditedCalls() {}

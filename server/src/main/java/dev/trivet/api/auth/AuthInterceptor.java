@@ -237,6 +237,11 @@ public final class AuthInterceptor implements ServerInterceptor {
         : new CallerCredential.Certificate(name);
   }
 
+  /** As for a call that requires a user. It may begin while authentication seems to be off. */
+  static Context contextOf(Caller caller) {
+    return Context.ROOT.withValues(CALLER, caller, UNJUDGED, caller);
+  }
+
   /** Checks that the caller may use the method, and returns the call's context. */
   private Context admit(RequiredAccess requiredAccess, CallerCredential callerCredential) {
     Caller caller = new Caller(this, callerCredential);

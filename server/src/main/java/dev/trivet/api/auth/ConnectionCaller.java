@@ -1,11 +1,13 @@
 package dev.trivet.api.auth;
 
 import dev.trivet.api.port.grpc.CertificateName;
+import dev.trivet.internal.Internal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +76,12 @@ public final class ConnectionCaller {
   /** Empty while authentication is off. */
   public String user() {
     return user;
+  }
+
+  /** A context in which the methods of gRPC services act for this caller. */
+  @Internal
+  public Context newContext() {
+    return AuthInterceptor.contextOf(caller);
   }
 
   /** For checks that must not be cached. */

@@ -48,6 +48,7 @@ enum RequiredAccess {
           Map.entry("trivet.v1.Volumes", USER),
           Map.entry("trivet.volumes.v1.VolumeSnapshots", USER),
           Map.entry("trivet.sharing.v1.SharedMounts", USER),
+          Map.entry("trivet.sessions.v1.MountSessions", USER),
           Map.entry("trivet.accesskeys.v1.AccessKeys", USER),
           Map.entry("trivet.accesskeys.v1.AccessKeys/Import", ROOT),
           Map.entry("trivet.webhooks.v1.Webhooks/GetEventRules", USER),

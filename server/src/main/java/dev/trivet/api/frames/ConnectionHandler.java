@@ -1,7 +1,9 @@
 package dev.trivet.api.frames;
 
 import dev.trivet.internal.Internal;
+import dev.trivet.peer.internal.frames.FrameService;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles frame types that keep state between the requests of one connection. Confined to its
@@ -11,6 +13,11 @@ import java.nio.ByteBuffer;
 public interface ConnectionHandler {
   /** As {@link FrameHandler#handle}. */
   ByteBuffer handle(int type, FrameCall call);
+
+  /** As {@link FrameService.Requests#successor}. */
+  default FrameService.@Nullable StreamHandler successor() {
+    return null;
+  }
 
   /** Called when the connection has ended. */
   void close();

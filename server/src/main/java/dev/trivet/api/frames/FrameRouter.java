@@ -34,8 +34,8 @@ public final class FrameRouter implements FrameService {
   }
 
   /**
-   * Adds a handler, before the port starts. Types 4 to 15 are for extents, and 16 to 31 for
-   * journals.
+   * Adds a handler, before the port starts. Types 4 to 15 are for extents, 16 to 31 for journals,
+   * and the rest for sessions.
    */
   public void register(int type, FrameHandler handler) {
     requireFree(type);
@@ -84,6 +84,17 @@ public final class FrameRouter implements FrameService {
                 ? handlers[type]
                 : call -> own.computeIfAbsent(factory, Supplier::get).handle(type, call);
         return route(type, handler, new FrameCall(caller, connection, payload, buffers));
+      }
+
+      @Override
+      public @Nullable StreamHandler successor() {
+        for (ConnectionHandler handler : own.values()) {
+          StreamHandler successor = handler.successor();
+          if (successor != null) {
+            return successor;
+          }
+        }
+        return null;
       }
 
       @Override

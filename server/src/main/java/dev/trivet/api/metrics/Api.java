@@ -26,7 +26,10 @@ public enum Api {
       case "etcdserverpb.Lease" -> LEASE;
       case "v3lockpb.Lock", "v3electionpb.Election" -> LOCK;
       case "trivet.v1.Blobs", "trivet.v1.Objects", "trivet.transfers.v1.Transfers" -> BLOB;
-      case "trivet.v1.Volumes", "trivet.sharing.v1.SharedMounts" -> VOLUME;
+      case "trivet.v1.Volumes",
+          "trivet.sharing.v1.SharedMounts",
+          "trivet.sessions.v1.MountSessions" ->
+          VOLUME;
       default -> ADMIN;
     };
   }

@@ -1,5 +1,6 @@
 package dev.trivet.api.metrics;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CopyPartRequest;
 import dev.trivet.proto.api.DeleteBlobRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
@@ -22,6 +23,7 @@ import dev.trivet.proto.blobs.DeleteObjects;
 import dev.trivet.proto.blobs.ListRequest;
 import dev.trivet.proto.blobs.ObjectName;
 import dev.trivet.proto.blobs.UploadName;
+import dev.trivet.proto.internal.sessions.LocksRequest;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.ReadSharedRequest;
@@ -32,7 +34,8 @@ import dev.trivet.store.StoreException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /** Finds the volume or bucket that a gRPC request reads or writes. */
-final class RequestTargets {
+@Internal
+public final class RequestTargets {
   private static final int CACHED_SESSIONS = 4096;
 
   private record Session(long id, String volume) {}
@@ -43,12 +46,12 @@ final class RequestTargets {
   private final AtomicReferenceArray<Session> sessions =
       new AtomicReferenceArray<>(CACHED_SESSIONS);
 
-  RequestTargets(Store store) {
+  public RequestTargets(Store store) {
     this.store = store;
   }
 
   /** Empty if the request is not for the files of a mounted volume. */
-  String volumeOf(Object request) {
+  public String volumeOf(Object request) {
     return switch (request) {
       case MutateRequest each -> volumeOfSession(each.getSessionId());
       case ReadFileRequest each -> volumeOfSession(each.getSessionId());
@@ -58,6 +61,7 @@ final class RequestTargets {
       case ReadDirectoryRequest each -> volumeOfSession(each.getSessionId());
       case ReadSharedRequest each -> volumeOfSession(each.getSessionId());
       case MountUpdate each -> volumeOfSession(each.getSessionId());
+      case LocksRequest each -> volumeOfSession(each.getSessionId());
       case SeekRequest each -> volumeOfSession(each.getSessionId());
       default -> "";
     };

@@ -10,9 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The acknowledgements that mounts have sent with their latest polls of this node. They are ahead
- * of those in the log. An acknowledgement stays true, so forgetting one only delays a writer.
- * Thread-safe.
+ * The acknowledgements that mounts have sent to this node. They are ahead of those in the log. An
+ * acknowledgement stays true, so forgetting one only delays a writer. Thread-safe.
  */
 final class AcknowledgementRelay {
   private static final int MAX_MOUNTS = 16_384;
@@ -37,7 +36,7 @@ final class AcknowledgementRelay {
     return previous == null || previous.acknowledged() < acknowledged;
   }
 
-  /** Whether every mount that may be writing polls this node. */
+  /** Whether every mount that may be writing follows the feed on this node. */
   synchronized boolean reachesAll(VolumeMounts mounts) {
     return mounts.getMountsList().stream()
         .allMatch(mount -> mount.getIsLapsed() || polls.containsKey(mount.getSessionId()));

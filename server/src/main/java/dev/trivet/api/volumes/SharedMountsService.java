@@ -20,11 +20,11 @@ import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.internal.reads.SharedRead;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.store.ReadView;
-import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.watch.MountSignals;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service with which the mounts of a shared volume follow and acknowledge each other's changes,
@@ -36,21 +36,21 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   /** Shorter than a mount's attempt. The mount then repeats its read. */
   private static final Duration LONGEST_RECALL = Duration.ofSeconds(2);
 
-  /** Changes that no mount waits for end a poll when there are this many. */
-  private static final int MAX_DELAYED_CHANGES = 256;
-
-  private final AcknowledgementRelay relay = new AcknowledgementRelay();
   private final CommandLog log;
   private final Store store;
   private final MountSignals signals;
-  private final AuthInterceptor auth;
+  private final MountFeeds feeds;
 
   public SharedMountsService(
       CommandLog log, Store store, MountSignals signals, AuthInterceptor auth) {
     this.log = log;
     this.store = store;
     this.signals = signals;
-    this.auth = auth;
+    this.feeds = new MountFeeds(log, store, signals, auth);
+  }
+
+  MountFeeds feeds() {
+    return feeds;
   }
 
   @Override
@@ -64,13 +64,12 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       Calls.await(log.readBarrier());
     }
     try (ReadView view = store.view()) {
-      SessionRecord session = session(view, request.getSessionId());
-      SharedRead reader = new SharedRead(view, session);
-      ChangeFeed.Builder feed = feed(view, session, reader.mounts(), request.getAfter());
-      if (request.getWantsAttributes()) {
-        feed.addAllAttributes(reader.changedAttributes(feed.getChangesList()));
-      }
-      return feed.build();
+      SessionRecord session = feeds.session(view, request.getSessionId());
+      VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
+      return (request.getWantsAttributes()
+              ? feeds.feedWithAttributes(view, session, mounts, request.getAfter())
+              : feeds.feed(view, session, mounts, request.getAfter()))
+          .build();
     }
   }
 
@@ -79,11 +78,11 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
     awaitApplied(request.getKnownIndex());
     SessionRecord session;
     try (ReadView view = store.view()) {
-      session = session(view, request.getSessionId());
+      session = feeds.session(view, request.getSessionId());
     }
     long volume = session.getVolumeId();
-    if (request.hasAcknowledged() && relay.polled(session, request.getAcknowledged())) {
-      signals.changed(volume);
+    if (request.hasAcknowledged()) {
+      feeds.acknowledge(session, request.getAcknowledged());
     }
     long end = System.nanoTime() + LONGEST_POLL.toNanos();
     while (true) {
@@ -111,24 +110,27 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       SessionRecord session = VolumeQueries.requireSession(view, request.getSessionId());
       ChangeFeeds.requireShared(session);
       VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
-      return hasDueChanges(mounts, request)
-          || !relay.status(mounts, session).equals(request.getKnown());
+      return feeds.hasNews(view, session, mounts, request);
     }
-  }
-
-  private static boolean hasDueChanges(VolumeMounts mounts, FollowChangesRequest request) {
-    long unseen = mounts.getPosition() - request.getAfter();
-    return unseen >= (request.hasAcknowledged() ? MAX_DELAYED_CHANGES : 1)
-        || mounts.getMountsList().stream()
-            .anyMatch(
-                other ->
-                    other.getSessionId() != request.getSessionId()
-                        && other.getLastChange() > request.getAfter());
   }
 
   @Override
   public void readShared(ReadSharedRequest request, StreamObserver<ReadSharedResponse> observer) {
     Calls.answer(observer, () -> read(request));
+  }
+
+  /** The response to a read that need not wait; null for any other. */
+  @Nullable ReadSharedResponse readAtOnce(ReadSharedRequest request) {
+    if (request.getMinIndex() <= 0 || log.appliedIndex() < request.getMinIndex()) {
+      return null;
+    }
+    try (ReadView view = store.view()) {
+      SessionRecord session = feeds.session(view, request.getSessionId());
+      SharedRead reader = new SharedRead(view, session);
+      return reader.read(request) instanceof SharedRead.Found(ReadSharedResponse.Builder response)
+          ? response.setFeed(feeds.feed(view, session, reader.mounts(), request.getAfter())).build()
+          : null;
+    }
   }
 
   /** Recalls or publishes other mounts' inodes until it may show the result. */
@@ -140,13 +142,13 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
       SharedRead.Blocked blocked;
       long volume;
       try (ReadView view = store.view()) {
-        SessionRecord session = session(view, request.getSessionId());
+        SessionRecord session = feeds.session(view, request.getSessionId());
         volume = session.getVolumeId();
         SharedRead reader = new SharedRead(view, session);
         switch (reader.read(request)) {
           case SharedRead.Found(ReadSharedResponse.Builder response) -> {
             return response
-                .setFeed(feed(view, session, reader.mounts(), request.getAfter()))
+                .setFeed(feeds.feed(view, session, reader.mounts(), request.getAfter()))
                 .build();
           }
           case SharedRead.Blocked found -> blocked = found;
@@ -180,21 +182,6 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
         observer,
         log.propose(Command.newBuilder().setUpdateMount(request).build()),
         committed -> Calls.accepted(committed).getMountUpdate());
-  }
-
-  private ChangeFeed.Builder feed(
-      ReadView view, SessionRecord session, VolumeMounts mounts, long after) {
-    return ChangeFeeds.feed(view, session, after)
-        .setStatus(relay.status(mounts, session))
-        .setRelaysAcknowledgements(relay.reachesAll(mounts))
-        .setLogIndex(Store.appliedIn(view).index());
-  }
-
-  /** Fences and authorizes a read. */
-  private SessionRecord session(Rows rows, long sessionId) {
-    SessionRecord session = VolumeQueries.requireSession(rows, sessionId);
-    auth.caller().storage(rows).requireRead(session);
-    return session;
   }
 
   private void awaitApplied(long index) {

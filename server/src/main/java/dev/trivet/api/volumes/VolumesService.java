@@ -261,6 +261,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setCanShare(
                 request.getCanShare() && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE)
             .setCanDelegate(request.getCanDelegate() && hasDelegations())
+            .setCanReportLocks(request.getCanReportLocks() && hasLockEpochs())
             .setSessionId(id);
     if (request.hasLease() && grantsLeases()) {
       open.setLease(request.getLease());
@@ -273,10 +274,16 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     space.refresh();
     RenewSession.Builder renew = RenewSession.newBuilder().setSessionId(request.getSessionId());
     renew.setCanDelegate(request.getCanDelegate() && hasDelegations());
+    renew.setCanReportLocks(request.getCanReportLocks() && hasLockEpochs());
+    renew.setAcknowledged(request.getAcknowledged());
     if (request.hasLease() && grantsLeases()) {
       renew.setLease(request.getLease());
     }
     commit(observer, Command.newBuilder().setRenewSession(renew), this::session);
+  }
+
+  private boolean hasLockEpochs() {
+    return featureLevel.getAsInt() >= FeatureLevel.VERSION_0_5;
   }
 
   private boolean grantsLeases() {
@@ -379,7 +386,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
                     .setSessionId(request.getSessionId())
                     .addAllOperations(request.getOperationsList())
                     .setUploadBeganMillis(request.getUploadBeganMillis())
-                    .setSequence(request.getSequence()));
+                    .setSequence(request.getSequence())
+                    .setFollows(request.getFollows()));
     if (request.hasCheckpoint()) {
       command.getMutateVolumeBuilder().setCheckpoint(request.getCheckpoint());
     }

@@ -78,7 +78,10 @@ public final class FeatureLevel {
         || command.getObject().getConfigureBucket().getKind() == BucketConfig.Kind.NOTIFICATION) {
       return LARGE_DATA;
     }
-    if (concernsStallsOrLockQueue(command.getUpdateMount())) {
+    if (concernsStallsOrLockQueue(command.getUpdateMount())
+        || concernsLockEpochs(command)
+        || command.getRenewSession().getAcknowledged() != 0
+        || command.getMutateVolume().getFollows() != 0) {
       return VERSION_0_5;
     }
     if (concernsDelegations(command)) {
@@ -149,6 +152,16 @@ public final class FeatureLevel {
         || update.getKeptCount() > 0
         || update.getLocks().hasAwaited()
         || update.getLockWaitEnded() != 0;
+  }
+
+  private static boolean concernsLockEpochs(Command command) {
+    MountUpdate update = command.getUpdateMount();
+    return command.getOpenSession().getCanReportLocks()
+        || command.getRenewSession().getCanReportLocks()
+        || update.hasLocksStored()
+        || update.getLockEpoch() != 0
+        || update.getLockHoldersCount() > 0
+        || update.getLocks().getIsHeld();
   }
 
   private static boolean concernsDelegations(Command command) {

@@ -30,11 +30,15 @@ public final class MountUpdates {
     try {
       SessionRecord session = SessionCommands.requireLive(context, command.getSessionId());
       ChangeFeeds.requireShared(session);
-      if (command.hasLocks()) {
-        SharedCompetitors.beforeLocking(context, session, command.getLocks());
+      if (command.getLockHoldersCount() > 0) {
+        SharedCompetitors.endLapsed(context, session, command.getLockHoldersList());
+      }
+      if (command.hasLocks() && !SharedCompetitors.beforeLocking(context, session, command)) {
+        return EntryContext.refuse(
+            ErrorCode.TOO_MANY_REQUESTS, "another mount has not stored its locks yet");
       }
       MountTable mounts = new MountTable(context, session.getVolumeId());
-      acknowledge(mounts, command);
+      mounts.acknowledge(session.getSessionId(), command.getAcknowledged());
       updateDelegations(mounts.delegations(session.getSessionId()), command);
       if (command.getLockWaitEnded() != 0) {
         LockTable.endWait(mounts, session.getSessionId(), command.getLockWaitEnded());
@@ -74,15 +78,6 @@ public final class MountUpdates {
     }
   }
 
-  private static void acknowledge(MountTable mounts, MountUpdate command) {
-    if (Long.compareUnsigned(command.getAcknowledged(), mounts.row().getPosition()) > 0) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "there is no change " + Long.toUnsignedString(command.getAcknowledged()) + " yet");
-    }
-    Mount.Builder mount = mounts.mount(command.getSessionId());
-    mount.setAcknowledged(Math.max(mount.getAcknowledged(), command.getAcknowledged()));
-  }
-
   private static void recordConflict(EntryContext context, SessionRecord session, long inode) {
     VolumeRecord.Builder volume = VolumeQueries.volumeOf(context.rows(), session).toBuilder();
     volume.getMappedConflictBuilder().setInode(inode).setReportedMillis(context.timeMillis());
@@ -115,8 +110,13 @@ public final class MountUpdates {
     }
     if (command.getSequence() > mount.getLastSequence()) {
       MountUpdateResult.Builder result = MountUpdateResult.newBuilder();
-      if (command.hasLocks()) {
+      if ((command.hasLocks() || command.hasLocksStored())
+          && mounts.lockEpochs().isStale(command)) {
+        result.setIsStale(true);
+      } else if (command.hasLocks()) {
         LockTable.update(context, session, mounts, command.getLocks(), result);
+      } else if (command.hasLocksStored()) {
+        mounts.lockEpochs().stored(session.getSessionId());
       } else if (command.hasReturned()) {
         Delegations delegations = mounts.delegations(session.getSessionId());
         DelegationOperations.giveBack(delegations, command.getReturned());
@@ -161,6 +161,9 @@ public final class MountUpdates {
     Mount.Builder mount = mounts.mount(id);
     // A process that resumes the mount sends this too, and may be of a version without them.
     PrivateInodes.publish(mount);
+    if (!wantsAlone && !mount.getCanReportLocks()) {
+      mounts.lockEpochs().stored(id);
+    }
     if (!wantsAlone && mounts.isAlone(id)) {
       mounts.row().clearAloneSessionId();
     } else if (wantsAlone

@@ -6,7 +6,6 @@ import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
-import dev.trivet.proto.log.LastMutation;
 import dev.trivet.proto.log.MutateResult;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
@@ -18,7 +17,6 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.volumes.sharing.ChangeRecorder;
 import dev.trivet.state.volumes.sharing.MountTable;
-import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,31 +76,15 @@ public final class Mutations {
           ? THROTTLED
           : JournalCommands.mutate(context, session, mounts, command);
     }
-    byte[] answerRow = VolumeRows.number(session.getSessionId());
-    LastMutation last =
-        VolumeRows.find(context.rows(), Table.SESSION_ANSWER, answerRow, LastMutation.parser());
-    if (last != null && last.getSequence() == command.getSequence()) {
-      return last.getOutcome();
+    MutationOrder order = new MutationOrder(context, command);
+    Outcome outcome = order.outOfTurn();
+    if (outcome == null) {
+      outcome =
+          isThrottled(mounts, command)
+              ? THROTTLED
+              : JournalCommands.mutate(context, session, mounts, command);
+      order.store(outcome);
     }
-    if (last != null && Long.compareUnsigned(command.getSequence(), last.getSequence()) < 0) {
-      return EntryContext.refuse(
-          ErrorCode.INVALID_ARGUMENT,
-          "mutation "
-              + Long.toUnsignedString(command.getSequence())
-              + " comes too late: the session's last is "
-              + Long.toUnsignedString(last.getSequence()));
-    }
-    Outcome outcome =
-        isThrottled(mounts, command)
-            ? THROTTLED
-            : JournalCommands.mutate(context, session, mounts, command);
-    if (outcome.getRefusal().getCode().equals(ErrorCode.TOO_MANY_REQUESTS.name())) {
-      // Not remembered, because the mount retries with the same number.
-      return outcome;
-    }
-    LastMutation now =
-        LastMutation.newBuilder().setSequence(command.getSequence()).setOutcome(outcome).build();
-    context.rows().put(Table.SESSION_ANSWER, answerRow, now.toByteArray());
     return outcome;
   }
 

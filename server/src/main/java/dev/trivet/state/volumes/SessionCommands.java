@@ -106,6 +106,7 @@ public final class SessionCommands {
           mounts -> {
             mounts.add(command.getSessionId());
             mounts.setCanDelegate(session, command.getCanDelegate());
+            mounts.lockEpochs().joined(command.getSessionId(), command.getCanReportLocks());
             mounts.row().setIsDelegated(volume.getSharing() == Sharing.SHARING_DELEGATED);
           });
     } else {
@@ -120,6 +121,7 @@ public final class SessionCommands {
       SessionRecord session = requireRenewable(context, command);
       if (session.getIsShared()) {
         MountTable mounts = new MountTable(context, session.getVolumeId());
+        mounts.acknowledge(id, command.getAcknowledged());
         if (!(session.hasLease() ? mounts.admitLeaseRenewal(id) : mounts.admitRenewal(id))) {
           return EntryContext.refuse(
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first acknowledge the volume's changes");
@@ -129,6 +131,7 @@ public final class SessionCommands {
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first return its recalled inodes");
         }
         mounts.setCanDelegate(session, command.getCanDelegate());
+        mounts.lockEpochs().renewed(id, command.getCanReportLocks());
         mounts.save();
       }
       return granted(

@@ -1,15 +1,17 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.proto.log.SessionRecord;
-import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.Mount;
+import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.internal.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -81,11 +83,34 @@ final class SharedCompetitors {
     }
   }
 
-  /** Ends the lapsed mounts whose locks conflict with those that an update asks for or tests. */
-  static void beforeLocking(EntryContext context, SessionRecord waiting, LockUpdate update) {
+  /**
+   * Ends the lapsed mounts whose locks conflict with those that an update asks for or tests, or are
+   * unknown. Returns false if the update must wait for the locks of a mount that remains.
+   */
+  static boolean beforeLocking(EntryContext context, SessionRecord waiting, MountUpdate update) {
     long volume = waiting.getVolumeId();
-    for (Mount lapsed : new MountTable(context, volume).lapsedBeside(waiting.getSessionId())) {
-      if (LockTable.conflicts(context, volume, lapsed.getSessionId(), update)
+    MountTable mounts = new MountTable(context, volume);
+    List<Long> awaited = mounts.lockEpochs().awaitedBy(update);
+    List<Long> holders = new ArrayList<>(awaited);
+    for (Mount lapsed : mounts.lapsedBeside(waiting.getSessionId())) {
+      if (!lapsed.getHasStaleLocks()
+          && LockTable.conflicts(context, volume, lapsed.getSessionId(), update.getLocks())) {
+        holders.add(lapsed.getSessionId());
+      }
+    }
+    if (!holders.isEmpty()) {
+      endLapsed(context, waiting, holders);
+    }
+    return awaited.isEmpty()
+        || new MountTable(context, volume).lockEpochs().awaitedBy(update).isEmpty();
+  }
+
+  /** Ends those of these mounts that have lapsed, because they keep another from a lock. */
+  static void endLapsed(EntryContext context, SessionRecord waiting, List<Long> holders) {
+    DelegationOperations.requireFew(holders.size(), "holders of locks can be named");
+    MountTable mounts = new MountTable(context, waiting.getVolumeId());
+    for (Mount lapsed : mounts.lapsedBeside(waiting.getSessionId())) {
+      if (holders.contains(lapsed.getSessionId())
           && FencingRules.mayFence(context, waiting, sessionOf(context, lapsed))) {
         SessionCommands.expire(context, lapsed.getSessionId());
       }

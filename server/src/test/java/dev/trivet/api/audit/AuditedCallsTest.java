@@ -36,6 +36,7 @@ final class AuditedCallsTest {
   private static boolean isOfThePeerPort(String method) {
     return Stream.of(
             "trivet.peer.",
+            "trivet.sessions.v1.LeaderLocks/",
             "trivet.scrub.v1.NodeScrub/",
             "trivet.recovery.v1.Generations/",
             "trivet.journal.v1.JournalHolders/")

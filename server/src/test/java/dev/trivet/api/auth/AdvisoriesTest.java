@@ -31,6 +31,7 @@ import dev.trivet.proto.etcd.WatchCreateRequest;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
+import dev.trivet.proto.internal.sessions.MountSessionsGrpc;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -354,6 +355,7 @@ final class AdvisoriesTest {
         BlobsGrpc.getServiceDescriptor(),
         VolumesGrpc.getServiceDescriptor(),
         SharedMountsGrpc.getServiceDescriptor(),
+        MountSessionsGrpc.getServiceDescriptor(),
         AdminGrpc.getServiceDescriptor());
   }
 

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Transport;
+import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
@@ -41,10 +42,20 @@ final class DetachedSocket implements Transport, AutoCloseable {
               ValueLayout.JAVA_LONG,
               ValueLayout.JAVA_INT));
 
+  private static final MethodHandle EVENTFD =
+      function(
+          "eventfd",
+          FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+
+  /** EFD_NONBLOCK and EFD_CLOEXEC. */
+  private static final int EVENT_FLAGS = 0x800 | 0x80000;
+
+  private static final int RETURNED_EVENTS = 6;
+
   private final Socket socket;
 
-  /** A {@code struct pollfd}: the descriptor, the wanted events and the returned events. */
-  private final MemorySegment pollFd = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG);
+  /** Two of {@code struct pollfd}: the descriptor, the wanted events and the returned events. */
+  private final MemorySegment pollFd = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2);
 
   /** Must run on the event loop of the channel, which must be open. */
   DetachedSocket(UnixChannel channel) {
@@ -90,12 +101,41 @@ final class DetachedSocket implements Transport, AutoCloseable {
       if (millis <= 0) {
         throw new SocketTimeoutException("the client is unresponsive");
       }
-      try {
-        ready = (int) POLL.invokeExact(pollFd, 1L, millis);
-      } catch (Throwable e) {
-        throw new IllegalStateException("failed to call poll", e);
-      }
+      ready = poll(1, millis);
     } while (ready <= 0);
+  }
+
+  /** A descriptor with which another thread can end {@link #awaitInput}. */
+  static FileDescriptor newEvent() {
+    int descriptor;
+    try {
+      descriptor = (int) EVENTFD.invokeExact(0, EVENT_FLAGS);
+    } catch (Throwable e) {
+      throw new IllegalStateException("failed to call eventfd", e);
+    }
+    if (descriptor < 0) {
+      throw ErrorCode.TOO_MANY_REQUESTS.exception("the node has no free file descriptor");
+    }
+    return new FileDescriptor(descriptor);
+  }
+
+  /**
+   * Waits until this socket or an event is readable. Returns whether the socket is, or has failed.
+   */
+  boolean awaitInput(FileDescriptor event, long timeoutNanos) {
+    pollFd.set(ValueLayout.JAVA_SHORT, Integer.BYTES, READABLE);
+    pollFd.set(ValueLayout.JAVA_INT, Long.BYTES, event.intValue());
+    pollFd.set(ValueLayout.JAVA_SHORT, Long.BYTES + Integer.BYTES, READABLE);
+    int millis = Math.clamp(Math.ceilDiv(timeoutNanos, 1_000_000), 0, Integer.MAX_VALUE);
+    return poll(2, millis) > 0 && pollFd.get(ValueLayout.JAVA_SHORT, RETURNED_EVENTS) != 0;
+  }
+
+  private int poll(long count, int millis) {
+    try {
+      return (int) POLL.invokeExact(pollFd, count, millis);
+    } catch (Throwable e) {
+      throw new IllegalStateException("failed to call poll", e);
+    }
   }
 
   /** Ends the connection and wakes its thread. */

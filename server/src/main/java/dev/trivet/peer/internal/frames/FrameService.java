@@ -1,6 +1,7 @@
 package dev.trivet.peer.internal.frames;
 
 import io.grpc.Attributes;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.IntFunction;
@@ -36,6 +37,11 @@ public interface FrameService {
     }
   }
 
+  /** Serves a connection on which both sides send whenever they like, until it ends. */
+  interface StreamHandler {
+    void serve(FrameStream stream) throws IOException;
+  }
+
   /** Serves one connection, on its thread. */
   interface Requests {
     /** Called before each request. A rejection closes the connection. */
@@ -47,6 +53,11 @@ public interface FrameService {
     /** How long to wait for the next request. This frees the thread of a client that has gone. */
     default Duration idleTimeout() {
       return Duration.ofMinutes(2);
+    }
+
+    /** What takes over the connection after the response to the last request; null if nothing. */
+    default @Nullable StreamHandler successor() {
+      return null;
     }
 
     /** Called when a connection that may have had requests ends. */

@@ -61,8 +61,12 @@ final class ServedConnection implements FrameService.Buffers {
     try {
       writer.add(Frames.OK, UTF_8.encode(identity));
       flush();
-      while (true) {
+      FrameService.StreamHandler successor;
+      while ((successor = requests.successor()) == null) {
         serveOne(requests);
+      }
+      try (SocketStream stream = new SocketStream(socket, transport, reader, writer)) {
+        successor.serve(stream);
       }
     } catch (TrivetException e) {
       writer.add(Frames.ERROR, Frames.encodeError(e));

@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.Mount;
@@ -25,10 +26,14 @@ public final class ChangeFeeds {
   public static ChangeFeed.Builder feed(Rows rows, SessionRecord session, long after) {
     requireShared(session);
     VolumeMounts mounts = mounts(rows, session.getVolumeId());
-    ChangeFeed.Builder feed =
-        ChangeFeed.newBuilder()
-            .setPosition(mounts.getPosition())
-            .setStatus(status(mounts, session.getSessionId()));
+    return changes(rows, session, mounts, after).setStatus(status(mounts, session.getSessionId()));
+  }
+
+  /** As {@link #feed}, without the status. */
+  @Internal
+  public static ChangeFeed.Builder changes(
+      Rows rows, SessionRecord session, VolumeMounts mounts, long after) {
+    ChangeFeed.Builder feed = ChangeFeed.newBuilder().setPosition(mounts.getPosition());
     long position = Math.max(after, mounts.getTrimmed());
     for (int bytes = 0; position < mounts.getPosition() && bytes < FULL_PAGE_BYTES; ) {
       position++;

@@ -1,7 +1,7 @@
 package dev.trivet.state.volumes.sharing;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.internal.Internal;
+import dev.trivet.posix.internal.LockRanges;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.FileLocks;
 import dev.trivet.proto.sharing.LockRange;
@@ -19,17 +19,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file locks of shared volumes: one row for each volume, session and inode. A mount arbitrates
- * among its own processes, and stores only the ranges that any of them holds.
+ * The file locks of shared volumes that have a mount of an older version: one row for each volume,
+ * session and inode. A mount arbitrates among its own processes, and stores only the ranges that
+ * any of them holds.
  *
- * <p>Invariant: no two mounts hold conflicting ranges.
+ * <p>Invariant: no two mounts hold conflicting ranges, unless one of them is about to repeat an
+ * unlock in a new epoch.
  */
 public final class LockTable {
-  private static final int MAX_RANGES = 256;
-
-  /** For each mount. Bounds the work at the end of a session. */
-  private static final int MAX_LOCKED_FILES = 4096;
-
   private LockTable() {}
 
   /** Changes nothing if it throws. The caller saves the mounts. */
@@ -39,13 +36,14 @@ public final class LockTable {
       MountTable mounts,
       LockUpdate update,
       MountUpdateResult.Builder result) {
-    requireForm(update);
+    LockRanges.requireValid(update);
     mounts.requireNoOtherAlone(session.getSessionId());
+    mounts.lockEpochs().dropStaleLocks(session.getSessionId());
     if (update.getRangesCount() > 0) {
       mounts.delegations(session.getSessionId()).requireUsable(update.getInode());
     }
     for (Mount other : mounts.row().getMountsList()) {
-      if (other.getSessionId() == session.getSessionId() || other.getLockedFiles() == 0) {
+      if (other.getSessionId() == session.getSessionId() || !hasLocks(other)) {
         continue;
       }
       byte[] key = key(session.getVolumeId(), other.getSessionId(), update.getInode());
@@ -63,13 +61,20 @@ public final class LockTable {
     if (update.getIsTest()) {
       return;
     }
-    LockWaiter earlier = update.hasAwaited() ? earlier(context, session, mounts, update) : null;
+    LockWaiter earlier =
+        update.hasAwaited() && !update.getIsHeld()
+            ? earlier(context, session, mounts, update)
+            : null;
     if (earlier == null) {
       result.setWasAwaited(replace(context, session, mounts, update));
     } else {
       result.setConflict(earlier.getRange()).setGaveWay(true);
       enterQueue(session, mounts, update);
     }
+  }
+
+  private static boolean hasLocks(Mount mount) {
+    return mount.getLockedFiles() > 0 && !mount.getHasStaleLocks();
   }
 
   private static void enterQueue(SessionRecord session, MountTable mounts, LockUpdate update) {
@@ -87,7 +92,7 @@ public final class LockTable {
     }
     Map<Long, FileLocks> held = new TreeMap<>();
     for (Mount mount : mounts.row().getMountsList()) {
-      if (mount.getLockedFiles() > 0) {
+      if (hasLocks(mount)) {
         long id = mount.getSessionId();
         held.put(id, read(context, key(session.getVolumeId(), id, update.getInode())));
       }
@@ -95,7 +100,8 @@ public final class LockTable {
     return queue.before(
         session.getSessionId(),
         update.getInode(),
-        waiter -> conflicts(waiter.getRange(), update.getAwaited()) && isFree(held, waiter));
+        waiter ->
+            LockRanges.conflict(waiter.getRange(), update.getAwaited()) && isFree(held, waiter));
   }
 
   /** Whether no other mount holds a lock in a waiter's way. */
@@ -103,7 +109,7 @@ public final class LockTable {
     return held.entrySet().stream()
         .filter(holder -> holder.getKey() != waiter.getSessionId())
         .flatMap(holder -> holder.getValue().getRangesList().stream())
-        .noneMatch(range -> conflicts(range, waiter.getRange()));
+        .noneMatch(range -> LockRanges.conflict(range, waiter.getRange()));
   }
 
   /** Gives up a mount's place among the waiters for a file. The caller saves the mounts. */
@@ -115,7 +121,7 @@ public final class LockTable {
   /** Whether a session holds a lock that prevents another one's update. */
   public static boolean conflicts(
       EntryContext context, long volume, long sessionId, LockUpdate update) {
-    requireForm(update);
+    LockRanges.requireValid(update);
     return conflict(read(context, key(volume, sessionId, update.getInode())), update) != null;
   }
 
@@ -129,10 +135,7 @@ public final class LockTable {
         mount.getLockedFiles()
             + Integer.signum(update.getRangesCount())
             - Integer.signum(before.getRangesCount());
-    if (lockedFiles > MAX_LOCKED_FILES) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "a mount can lock at most " + MAX_LOCKED_FILES + " files");
-    }
+    LockRanges.requireFewFiles(lockedFiles);
     mount.setLockedFiles(lockedFiles);
     LockQueue queue = new LockQueue(mounts);
     if (update.hasAwaited()) {
@@ -168,34 +171,9 @@ public final class LockTable {
   }
 
   private static @Nullable LockRange conflict(FileLocks held, LockUpdate update) {
-    for (LockRange other : held.getRangesList()) {
-      for (LockRange wanted : update.getRangesList()) {
-        if (conflicts(other, wanted)) {
-          return other;
-        }
-      }
-    }
-    return null;
-  }
-
-  private static boolean conflicts(LockRange one, LockRange other) {
-    return one.getIsFlock() == other.getIsFlock()
-        && (one.getIsExclusive() || other.getIsExclusive())
-        && one.getStart() <= other.getEnd()
-        && other.getStart() <= one.getEnd();
-  }
-
-  private static void requireForm(LockUpdate update) {
-    if (update.getRangesCount() > MAX_RANGES) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "a mount can lock at most " + MAX_RANGES + " ranges of a file");
-    }
-    for (LockRange range : update.getRangesList()) {
-      if (range.getStart() < 0 || range.getEnd() < range.getStart()) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "invalid lock range " + range.getStart() + " to " + range.getEnd());
-      }
-    }
+    return update.getIsHeld()
+        ? null
+        : LockRanges.firstConflict(held.getRangesList(), update.getRangesList());
   }
 
   private static FileLocks read(EntryContext context, byte[] key) {

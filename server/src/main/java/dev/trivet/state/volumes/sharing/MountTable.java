@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountOrBuilder;
@@ -69,6 +70,26 @@ public final class MountTable {
     return new Delegations(this, delegations, sessionId);
   }
 
+  @Internal
+  public LockEpochs lockEpochs() {
+    return new LockEpochs(context, volume, this);
+  }
+
+  /**
+   * Records that a mount has seen the changes up to a position.
+   *
+   * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if there is no such change
+   */
+  @Internal
+  public void acknowledge(long sessionId, long position) {
+    if (Long.compareUnsigned(position, row.getPosition()) > 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "there is no change " + Long.toUnsignedString(position) + " yet");
+    }
+    Mount.Builder mount = mount(sessionId);
+    mount.setAcknowledged(Math.max(mount.getAcknowledged(), position));
+  }
+
   /** Records what a mount's opening or renewal says about its process. */
   public void setCanDelegate(SessionRecord session, boolean canDelegate) {
     mount(session.getSessionId())
@@ -89,19 +110,26 @@ public final class MountTable {
     new LockQueue(this).leaveAll(sessionId);
     if (mount(sessionId).getLockedFiles() > 0) {
       LockTable.dropAll(context, volume, sessionId);
+    }
+    if (mayHoldLocks(mount(sessionId))) {
       row.setUnlocks(row.getUnlocks() + 1);
     }
     row.removeMounts(sessionIds().indexOf(sessionId));
     if (row.getAloneSessionId() == sessionId) {
       row.clearAloneSessionId();
     }
+    lockEpochs().choose();
+  }
+
+  private boolean mayHoldLocks(Mount.Builder mount) {
+    return mount.getLockedFiles() > 0 || row.getLocksInMemory();
   }
 
   /** Mounts that wait for a lock then ask again, which makes them competitors of its holder. */
   public void setLapsed(long sessionId, boolean isLapsed, boolean isBypassed) {
     Mount.Builder mount = mount(sessionId).setIsLapsed(isLapsed).setIsBypassed(isBypassed);
     voidOffers();
-    if (isLapsed && mount.getLockedFiles() > 0) {
+    if (isLapsed && mayHoldLocks(mount)) {
       row.setUnlocks(row.getUnlocks() + 1);
     }
   }

@@ -1,11 +1,14 @@
 package dev.trivet.state.volumes.internal.reads;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.posix.Modes;
 import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.Mount;
@@ -38,6 +41,8 @@ public final class SharedRead {
   private static final int PAGE_ENTRIES = 256;
 
   private static final int MAX_CHANGED_ATTRIBUTES = 64;
+  private static final int MAX_CONTENT_BYTES = 16 << 10;
+  private static final int MAX_CONTENT_SLICES = 16;
 
   /** The result of a read. */
   public sealed interface Result {}
@@ -61,10 +66,15 @@ public final class SharedRead {
   private final @Nullable DelegationTable delegations;
 
   public SharedRead(Rows rows, SessionRecord session) {
+    this(rows, session, ChangeFeeds.mounts(rows, session.getVolumeId()));
+  }
+
+  /** As the other, for a caller that has read the volume's mounts from these rows. */
+  public SharedRead(Rows rows, SessionRecord session, VolumeMounts mounts) {
     ChangeFeeds.requireShared(session);
     this.rows = rows;
     this.session = session;
-    this.mounts = ChangeFeeds.mounts(rows, session.getVolumeId());
+    this.mounts = mounts;
     this.delegations =
         Delegations.existIn(mounts) ? new DelegationTable(rows, session.getVolumeId()) : null;
     this.canDelegate = mount(session.getSessionId()).getCanDelegate();
@@ -133,6 +143,28 @@ public final class SharedRead {
       }
     }
     return new Blocked(update.getRecallCount() == 0 ? null : update.build());
+  }
+
+  /** All bytes of a small file that needs no extent; null for any other inode. */
+  public @Nullable ByteString inlineContent(long number) {
+    VolumeView files = VolumeView.of(rows, session);
+    InodeRecord inode = VolumeQueries.inode(files.rows(), files.id(), number);
+    if (inode == null
+        || !Modes.isRegular(inode.getAttributes())
+        || inode.getAttributes().getSizeBytes() > MAX_CONTENT_BYTES
+        || (delegations != null && delegations.holder(number) != null)
+        || PrivateInodes.anyHidden(mounts, session.getSessionId(), List.of(number))) {
+      return null;
+    }
+    byte[] content = new byte[(int) inode.getAttributes().getSizeBytes()];
+    List<Slice> slices =
+        VolumeQueries.slices(
+            files.rows(), files.id(), number, 0, content.length, MAX_CONTENT_SLICES);
+    if (slices.size() == MAX_CONTENT_SLICES || !slices.stream().allMatch(Slice::hasInline)) {
+      return null;
+    }
+    slices.forEach(slice -> slice.getInline().copyTo(content, (int) slice.getOffset()));
+    return UnsafeByteOperations.unsafeWrap(content);
   }
 
   /** The current attributes of some inodes that other mounts have changed, latest first. */
