@@ -22,7 +22,7 @@ final class FlockAfterCloseIT extends KernelMounts {
   /** The most requests that one mount handles at a time. */
   private static final int THREADS = 24;
 
-  private static final String LOCK_METHOD = "UpdateMount";
+  private static final String LOCK_METHOD = "RequestLocks";
 
   // These get the opcode of each request of the holder's mount, on the thread that handles it.
   private volatile IntConsumer beforeRequest = _ -> {};

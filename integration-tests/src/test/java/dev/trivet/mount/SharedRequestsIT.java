@@ -65,7 +65,7 @@ final class SharedRequestsIT {
   void aWriterDoesNotWaitForAcknowledgementsToReachTheLog() {
     writer.put("file", new byte[1]);
     assertThat(reader.content("file")).hasSize(1);
-    pauseReader("UpdateMount");
+    pauseReader("UpdateMount", "RenewSession");
     writer.put("file", new byte[2]);
     assertThat(reader.content("file")).hasSize(2);
     assertThat(node.isAcknowledged(volume)).isFalse();
@@ -111,7 +111,7 @@ final class SharedRequestsIT {
   @ValueSource(strings = {"lookup", "list", "rename"})
   void changesInANewDirectoryWaitForAnotherMountOnlyOnceItHasSeenIt(String call) {
     writer.enterNew("tree");
-    pauseReader("UpdateMount", "FollowChanges");
+    pauseReader("UpdateMount", "FollowChanges", "Acknowledge");
     writer.put("first", new byte[1]);
     switch (call) {
       case "lookup" -> assertThat(reader.lookup("tree")).isNotNull();

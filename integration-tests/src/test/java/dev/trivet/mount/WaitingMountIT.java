@@ -124,10 +124,10 @@ final class WaitingMountIT extends KernelMounts {
     String lock = "fcntl.%s(fd, fcntl.LOCK_EX)\n".formatted(call);
     await().until(() -> !first.mount().local().isAlone());
     Process waiter = startReady(first, open + "print('ready'); input()\n" + lock);
-    first.cutOff("UpdateMount");
+    first.cutOff("RequestLocks");
     first.channel().forgetCalls();
     proceed(waiter);
-    await().until(() -> Collections.frequency(first.channel().calls(), "UpdateMount") > 3);
+    await().until(() -> Collections.frequency(first.channel().calls(), "RequestLocks") > 3);
 
     waiter.toHandle().destroyForcibly();
 

@@ -10,8 +10,10 @@ import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.client.internal.routing.NearestNode;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.client.internal.session.ExtentUpload;
+import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.threads.Threads;
+import dev.trivet.internal.Internal;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.ReadFileRequest;
@@ -70,10 +72,12 @@ public final class DataPath {
   private static final Semaphore UPLOAD_BYTES = new Semaphore(Budget.heapPart(8, 64 << 20), true);
 
   private final Channel channel;
+  private final SessionTransport transport;
   private final long sessionId;
   private final BooleanSupplier isOnlyWriter;
   private final LogPositions positions = new LogPositions();
   private final CallActivity activity = new CallActivity();
+  private final SmallFiles smallFiles = new SmallFiles();
   private final ReadAhead readAhead;
 
   /** Null if the channel has no framed connections. */
@@ -83,7 +87,15 @@ public final class DataPath {
    * @param isOnlyWriter whether every change that a read must see has been reported here
    */
   public DataPath(Channel channel, long sessionId, BooleanSupplier isOnlyWriter) {
+    this(channel, SessionTransport.of(channel), sessionId, isOnlyWriter);
+  }
+
+  /** As the other, with a transport for the unary calls. */
+  @Internal
+  public DataPath(
+      Channel channel, SessionTransport transport, long sessionId, BooleanSupplier isOnlyWriter) {
     this.channel = channel;
+    this.transport = transport;
     this.sessionId = sessionId;
     this.isOnlyWriter = isOnlyWriter;
     FrameClient frames = FrameClient.of(channel);
@@ -110,7 +122,7 @@ public final class DataPath {
   public synchronized void mutated(MutateRequest request, long logIndex) {
     positions.mutated(request.getOperationsList(), logIndex);
     if (framed != null) {
-      framed.mutated(request.getOperationsList(), logIndex);
+      framed.mutated(request, logIndex);
     }
   }
 
@@ -119,6 +131,14 @@ public final class DataPath {
     positions.changedByOthers(inodes, logIndex);
     if (framed != null) {
       inodes.forEach(framed::changed);
+    }
+  }
+
+  /** Keeps all bytes that a file had at a log index, unless it has changed since. */
+  @Internal
+  public synchronized void cacheContent(long inode, long logIndex, ByteString content) {
+    if (positions.isCurrent(inode, logIndex)) {
+      smallFiles.put(inode, positions.contentVersion(inode), content);
     }
   }
 
@@ -138,7 +158,7 @@ public final class DataPath {
       @SuppressWarnings("unchecked") // A message's builder builds the same type.
       Q near = (Q) ((Message) request).toBuilder().setField(minIndex, index).build();
       try {
-        return ClientCalls.blockingUnaryCall(channel, method, near(NEAR_READ_TIMEOUT), near);
+        return transport.call(method, near, near(NEAR_READ_TIMEOUT));
       } catch (StatusRuntimeException e) {
         if (StatusMapper.of(e, false).code() == ErrorCode.NO_ENTRY) {
           throw e;
@@ -150,7 +170,7 @@ public final class DataPath {
             e);
       }
     }
-    return ClientCalls.blockingUnaryCall(channel, method, options, request);
+    return transport.call(method, request, options);
   }
 
   /**
@@ -160,6 +180,13 @@ public final class DataPath {
    * @return the number of bytes; fewer than fit at the end of the file
    */
   public int read(long inode, long offset, ByteBuffer target) {
+    ByteString cached = smallFiles.isUsed() ? smallFiles.get(inode, contentVersion(inode)) : null;
+    if (cached != null && isOnlyWriter.getAsBoolean()) {
+      int start = (int) Math.min(offset, cached.size());
+      int count = Math.min(cached.size() - start, target.remaining());
+      cached.substring(start, start + count).copyTo(target);
+      return count;
+    }
     int length = readAhead.read(inode, offset, target);
     target.position(target.position() + length);
     return length;

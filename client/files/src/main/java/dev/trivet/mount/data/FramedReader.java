@@ -7,6 +7,7 @@ import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.ExtentSlice;
 import dev.trivet.frames.RangeRead;
+import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Operation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -139,11 +140,11 @@ final class FramedReader {
   }
 
   /** As {@link LogPositions#mutated}. */
-  synchronized void mutated(List<Operation> operations, long index) {
-    // A response's index is only an upper bound, but a session's mutations never overlap in time.
-    long appliedAfter = index == 0 ? 0 : lastIndex;
+  synchronized void mutated(MutateRequest request, long index) {
+    // A response's index is only an upper bound, so it says nothing of a mutation that overlaps it.
+    long appliedAfter = index == 0 || request.getFollows() != 0 ? 0 : lastIndex;
     lastIndex = Math.max(lastIndex, index);
-    for (Operation operation : operations) {
+    for (Operation operation : request.getOperationsList()) {
       if (operation.hasWrite() && !operation.getWrite().getAppend()) {
         SliceCache.FileId file = file(operation.getWrite().getInode());
         operation

@@ -9,7 +9,7 @@ import java.util.List;
  * that has applied such an index has the current state. Index 0 means that a read needs a barrier.
  *
  * <p>Files are hashed into a fixed number of slots; a collision only raises an index. Mutations are
- * reported in log order, which holds because a session has one in flight. Thread-safe.
+ * reported in log order. Thread-safe.
  */
 final class LogPositions {
   private static final int SLOTS = 1024;
@@ -23,6 +23,9 @@ final class LogPositions {
   @GuardedBy("this") private long floorIndex;
 
   @GuardedBy("this") private long floorVersion;
+
+  /** Of the last change that may concern any file. */
+  @GuardedBy("this") private long anyChangeIndex;
 
   @GuardedBy("this") private long latestIndex;
 
@@ -79,6 +82,11 @@ final class LogPositions {
         : Math.max(floorIndex, contentIndexes[slot(inode)]);
   }
 
+  /** Whether a file's content at a log index has all the changes that were reported. */
+  synchronized boolean isCurrent(long inode, long index) {
+    return !isIndexUnknown && index >= Math.max(anyChangeIndex, contentIndexes[slot(inode)]);
+  }
+
   /** Increases whenever the file's stored content may have changed. */
   synchronized long contentVersion(long inode) {
     return floorVersion + contentVersions[slot(inode)];
@@ -93,6 +101,7 @@ final class LogPositions {
   @GuardedBy("this") private void changedAnything(long index) {
     floorIndex = Math.max(floorIndex, index);
     floorVersion++;
+    anyChangeIndex = Math.max(anyChangeIndex, index);
   }
 
   private static int slot(long inode) {

@@ -29,6 +29,11 @@ final class Batches {
     return batch;
   }
 
+  /** The entries that {@link #removeFirst} would remove. */
+  static List<JournalEntry> first(Deque<JournalEntry> queue) {
+    return queue.stream().limit(countFitting(queue, MAX_SHARED_BYTES)).toList();
+  }
+
   /** The first entries that fit in a command as they are. */
   static List<JournalEntry> firstCommand(List<JournalEntry> entries) {
     return entries.subList(0, countFitting(entries, MAX_INLINE_BYTES));

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The cluster may seal the journal at any time, for a snapshot for example, and the leader then
  * commits entries too. The next checkpoint is rejected, and the mount learns how far the leader has
- * come. Confined to the sender's thread.
+ * come. Confined to the sender's thread, but others may read it while the {@link CommandWindow} is
+ * open.
  */
 final class Checkpoints {
   private final CheckpointTarget target;
@@ -71,6 +72,14 @@ final class Checkpoints {
       }
       return null;
     }
+  }
+
+  /** Whether the entries from this one on would be committed without a checkpoint. */
+  boolean isIdleFrom(long sequence) {
+    return journal.getState() != State.OPEN
+        && journal.getState() != State.SEALED
+        && sequence > journal.getApplied()
+        && !(isWanted.getAsBoolean() && target.supportsJournals());
   }
 
   private List<OperationResult> learn(MutateResponse response) {

@@ -1,6 +1,7 @@
 package dev.trivet.mount.journal;
 
 import static com.google.common.base.Preconditions.checkState;
+import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.FrameClient;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +85,9 @@ public final class Journal implements AutoCloseable {
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
   @GuardedBy("lock") private long promptSequence;
 
+  /** Set when the journal is started. */
+  private volatile @Nullable CommandWindow window;
+
   private volatile long lastSequence;
   private volatile long committedSequence;
 
@@ -132,7 +137,9 @@ public final class Journal implements AutoCloseable {
   }
 
   private Journal startSender(JournalTarget target, @Nullable Checkpoints checkpoints) {
-    Threads.start("volume-journal", new JournalSender(this, target, checkpoints));
+    JournalSender sender = new JournalSender(this, target, checkpoints);
+    window = sender.window();
+    Threads.start("volume-journal", sender);
     return this;
   }
 
@@ -184,6 +191,15 @@ public final class Journal implements AutoCloseable {
       }
     }
     return entry.sequence;
+  }
+
+  /**
+   * Sends the entries for which callers wait from this thread, if that is possible without
+   * blocking. Must be called without the cache's lock.
+   */
+  @Internal
+  public void sendUrgent() {
+    requireNonNull(window).sendUrgent();
   }
 
   public long lastSequence() {
@@ -298,17 +314,35 @@ public final class Journal implements AutoCloseable {
 
   // The methods below are for the sender.
 
-  /** Waits for the next batch; empty once the journal is closed. */
-  List<JournalEntry> take() throws InterruptedException {
+  /**
+   * Waits until a batch is due or a command is in flight. Returns false once the journal is closed.
+   */
+  boolean awaitWork() throws InterruptedException {
     lock.lock();
     try {
-      while (!isClosed && !isDue()) {
+      while (!isClosed && !isDue() && uncommitted.size() == unsent.size()) {
         if (unsent.isEmpty()) {
           hasWork.await();
         } else {
           var unused = hasWork.awaitNanos(lingerLeftNanos());
         }
       }
+      return !isClosed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The next batch if a caller waits for it and it meets a condition, otherwise none. */
+  List<JournalEntry> pollUrgent(Predicate<List<JournalEntry>> condition) {
+    lock.lock();
+    try {
+      if (unsent.isEmpty()
+          || unsent.getFirst().sequence > urgentSequence
+          || !condition.test(Batches.first(unsent))) {
+        return List.of();
+      }
+      hasWork.signal();
       return nextBatch();
     } finally {
       lock.unlock();

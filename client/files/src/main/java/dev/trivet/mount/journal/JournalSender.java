@@ -9,6 +9,8 @@ import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -20,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that commits a journal's entries in order, one command at a time.
+ * The thread that commits a journal's entries in order. It completes the commands of the {@link
+ * CommandWindow}, and sends all others itself, one at a time.
  *
  * <p>If the small payloads of a batch add up to more than fits inline, they are uploaded as one
  * shared extent while the previous batch is being committed. This only saves work for the cluster:
@@ -45,6 +48,7 @@ final class JournalSender implements Runnable {
 
   private final Journal journal;
   private final JournalTarget target;
+  private final CommandWindow window;
 
   /** Null if the journal is never replicated. */
   private final @Nullable Checkpoints checkpoints;
@@ -58,9 +62,14 @@ final class JournalSender implements Runnable {
   private long finished;
 
   JournalSender(Journal journal, JournalTarget target, @Nullable Checkpoints checkpoints) {
+    this.window = new CommandWindow(journal, target, checkpoints);
     this.checkpoints = checkpoints;
     this.journal = journal;
     this.target = target;
+  }
+
+  CommandWindow window() {
+    return window;
   }
 
   @Override
@@ -81,13 +90,46 @@ final class JournalSender implements Runnable {
   }
 
   private void sendUntilClosed() throws InterruptedException {
-    Batch batch = prepare(journal.take());
+    while (journal.awaitWork()) {
+      window.sendUrgent();
+      CommandWindow.Sent oldest = window.oldestOrClose();
+      if (oldest == null) {
+        sendDueBatches();
+        window.reopen();
+      } else {
+        complete(oldest);
+      }
+    }
+  }
+
+  private void complete(CommandWindow.Sent sent) throws InterruptedException {
+    List<JournalEntry> entries = sent.command().entries();
+    try {
+      if (sent.results() != null) {
+        sent.command().committed(sent.results().get());
+      }
+    } catch (TrivetException rejection) {
+      List<JournalEntry> later = window.closeAfterRejection();
+      recover(entries, rejection);
+      for (Deque<JournalEntry> rest = new ArrayDeque<>(later); !rest.isEmpty(); ) {
+        send(new MergedEntries(Batches.removeFirst(rest)));
+      }
+      window.reopen();
+      return;
+    }
+    isStalled = false;
+    window.removeOldest();
+    finish(entries.getLast());
+  }
+
+  private void sendDueBatches() throws InterruptedException {
+    Batch batch = prepare(journal.poll());
     while (!batch.isEmpty()) {
       useSharedExtent(batch);
       // Without an upload to overlap, it is better to let the next batch grow.
       Batch next = prepare(batch.upload() == null ? List.of() : journal.poll());
       send(batch.merged());
-      batch = next.isEmpty() ? prepare(journal.take()) : next;
+      batch = next;
     }
   }
 

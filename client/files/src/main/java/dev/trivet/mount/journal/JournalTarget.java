@@ -1,10 +1,12 @@
 package dev.trivet.mount.journal;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * The cluster, as the journal needs it. Methods block during an outage and throw {@link
@@ -18,6 +20,24 @@ public interface JournalTarget {
    * @return a result for each operation
    */
   List<OperationResult> commit(List<Operation> operations, long uploadBeganMillis);
+
+  /** Whether {@link #beginCommit} may be called. Does not block. */
+  @Internal
+  default boolean canBeginCommit() {
+    return false;
+  }
+
+  /**
+   * Sends operations that name no extent, without blocking. The result completes the commit as
+   * {@link #commit} does. Commits are completed in order; after a rejection, those that follow it
+   * are never applied.
+   *
+   * @param follows whether the previous commit is not completed yet
+   */
+  @Internal
+  default Supplier<List<OperationResult>> beginCommit(List<Operation> operations, boolean follows) {
+    return () -> commit(operations, 0);
+  }
 
   /** Stores bytes as one extent. Thread-safe. */
   WriteExtentResponse upload(List<ByteBuffer> content);

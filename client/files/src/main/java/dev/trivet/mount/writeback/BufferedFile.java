@@ -137,6 +137,12 @@ public abstract class BufferedFile {
     }
   }
 
+  /** Whether there are writes to write back, and none of them is sealed. Called under the lock. */
+  @Internal
+  protected boolean hasOnlyUnsealedWrites() {
+    return buffer.waiting.isEmpty() && buffer.isDirty();
+  }
+
   /** Starts to write back the latest writes, unless sending has failed. Called under the lock. */
   protected void seal() {
     buffer.seal();

@@ -142,9 +142,10 @@ public final class Changes {
       journal.awaitRoom();
       Decision decision = cache.run(body);
       if (!decision.isProposed()) {
-        Futures.join(whenDue(journal.lastSequence()));
+        await(whenDue(journal.lastSequence()));
         return decision;
       }
+      journal.sendUrgent();
       try {
         decision.result();
       } catch (TrivetException rejection) {
@@ -339,7 +340,19 @@ public final class Changes {
 
   /** Waits until the journal is committed up to an entry. */
   public void awaitCommit(long sequence) {
-    Futures.join(journal.whenCommitted(sequence));
+    await(journal.whenCommitted(sequence));
+  }
+
+  private void await(CompletableFuture<Void> commit) {
+    sendFor(commit);
+    Futures.join(commit);
+  }
+
+  /** Sends the command that a future waits for from this thread, if it can. Needs no lock. */
+  public void sendFor(CompletableFuture<?> commit) {
+    if (!commit.isDone()) {
+      journal.sendUrgent();
+    }
   }
 
   /** As {@link Journal#awaitDurable}. */

@@ -19,6 +19,7 @@ import dev.trivet.proto.journal.JournalCheckpoint;
 import dev.trivet.proto.sharing.OwnChange;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,8 +88,22 @@ public final class StoredFiles implements CheckpointTarget {
         .setUploadBeganMillis(uploadBeganMillis);
   }
 
+  @Override
+  public boolean canBeginCommit() {
+    return cluster.canBeginMutation();
+  }
+
+  @Override
+  public Supplier<List<OperationResult>> beginCommit(List<Operation> operations, boolean follows) {
+    Supplier<MutateResponse> begun = cluster.beginMutation(request(operations, 0), follows);
+    return () -> adopt(begun.get()).getResultsList();
+  }
+
   private MutateResponse mutate(MutateRequest.Builder request) {
-    MutateResponse response = cluster.mutate(request);
+    return adopt(cluster.mutate(request));
+  }
+
+  private MutateResponse adopt(MutateResponse response) {
     reported.update(response);
     lastChange = response.getOwnChange();
     if (response.hasOwnChange()) {

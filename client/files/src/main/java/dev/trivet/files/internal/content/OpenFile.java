@@ -60,6 +60,9 @@ public final class OpenFile extends BufferedFile {
   /** The undecided truncations that will discard the buffer. No layer may follow them. */
   private int discardingTruncations;
 
+  /** An operation for the entry of the layer that is being proposed; see {@link #flushWith}. */
+  private @Nullable Operation trailing;
+
   /** Whether its delegation ends at the last close. */
   boolean isReturnedAtClose;
 
@@ -184,6 +187,23 @@ public final class OpenFile extends BufferedFile {
     return true;
   }
 
+  /**
+   * Proposes the buffered writes and a later operation as one entry, if they need no upload and no
+   * other writes are on their way. Must be called inside a run of the cache.
+   *
+   * @return as {@link #flush}; null if the operation was not proposed
+   */
+  public @Nullable CompletableFuture<Void> flushWith(Operation operation) {
+    if (mayAccept() || !hasOnlyUnsealedWrites()) {
+      return null;
+    }
+    trailing = operation;
+    CompletableFuture<Void> flushed = flush();
+    boolean isProposed = trailing == null;
+    trailing = null;
+    return isProposed ? flushed : null;
+  }
+
   /** Whether more than data and its time is buffered. */
   public boolean hasBufferedAttributes() {
     synchronized (cache) {
@@ -232,6 +252,11 @@ public final class OpenFile extends BufferedFile {
     }
   }
 
+  /** The journal entry of the last proposal that was committed. */
+  public long proposedSequence() {
+    return proposals.sequence();
+  }
+
   /** Waits until the oldest buffered data is committed, while later uploads continue. */
   public void freeMemory() {
     Futures.join(flushOldest());
@@ -263,10 +288,15 @@ public final class OpenFile extends BufferedFile {
     if (discardingTruncations > 0) {
       return false;
     }
+    List<Operation> operations = proposals.operations(layer.payload != null, isAppending);
+    if (trailing != null) {
+      operations.add(trailing);
+      trailing = null;
+    }
     try {
       Decision decision =
           changes.propose(
-              proposals.operations(layer.payload != null, isAppending),
+              operations,
               layer.payload,
               (sequence, result) ->
                   committed(layer, () -> proposals.layerCommitted(sequence, isJournaled())),

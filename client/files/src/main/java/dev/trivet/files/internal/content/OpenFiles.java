@@ -265,6 +265,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   public void flush(OpenFile file, Consumer<CompletableFuture<Void>> await) {
     if (!cache.run(() -> file.isClean() || isDiscardable(file))) {
       CompletableFuture<Void> journaled = file.flush();
+      changes.sendFor(journaled);
       await.accept(journaled);
       if (!journaled.isDone()) {
         markClosed(file);
@@ -300,8 +301,10 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
    * tried.
    */
   public void flushAll(LongPredicate inodes) {
-    Futures.join(
-        CompletableFuture.allOf(startFlush(inodes).values().toArray(CompletableFuture<?>[]::new)));
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(startFlush(inodes).values().toArray(CompletableFuture<?>[]::new));
+    changes.sendFor(all);
+    Futures.join(all);
   }
 
   /** Starts to write back some files. Returns the result of {@link OpenFile#flush} by inode. */

@@ -43,6 +43,10 @@ final class Proposals {
     isNew = !changes.ownership().owns(inode.number());
   }
 
+  long sequence() {
+    return sequence;
+  }
+
   boolean hasAttributes() {
     return hasAttributes;
   }

@@ -21,6 +21,7 @@ import dev.trivet.proto.sharing.VolumeChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -32,9 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes the volume's changes, in order, to everything that this mount caches.
  *
- * <p>Changes arrive with a long poll, and also with each read and each of the mount's own changes.
- * So a result never shows a later state than the cache does. Thread-safe; its lock is taken before
- * the cache's.
+ * <p>The node sends changes unasked, or in response to a long poll. They also arrive with each
+ * read, each grant of a lock and each of the mount's own changes. So a result never shows a later
+ * state than the cache does. Thread-safe; its lock is taken before the cache's.
  */
 public final class ChangeFollower {
   private static final Logger LOG = LoggerFactory.getLogger(ChangeFollower.class);
@@ -42,6 +43,9 @@ public final class ChangeFollower {
 
   /** How long the running poll gets to bring a change, before another request is sent for it. */
   private static final Duration POLL_WAIT = Duration.ofMillis(3);
+
+  /** The same if the node sends the change unasked, which it has then done already. */
+  private static final Duration PUSH_WAIT = Duration.ofMillis(100);
 
   /** Called under the follower's lock; must not block. */
   public interface Listener {
@@ -65,6 +69,15 @@ public final class ChangeFollower {
   private volatile boolean wasDelegated;
 
   private volatile boolean isRelayed;
+  private volatile boolean isPushed;
+
+  private final AtomicLong lockEvents = new AtomicLong();
+
+  // Written by the thread that follows the feed.
+  private volatile long lockTurns;
+
+  private volatile long passedOn;
+
   private volatile @Nullable Listener listener;
 
   public ChangeFollower(Cluster cluster) {
@@ -90,6 +103,16 @@ public final class ChangeFollower {
     return isRelayed;
   }
 
+  /** Rises whenever a lock for which this mount waits may have become free. */
+  public long lockEvents() {
+    return lockEvents.get() + status.getUnlocks();
+  }
+
+  /** The highest position that a poll has acknowledged. */
+  public long passedOn() {
+    return passedOn;
+  }
+
   /**
    * Polls until the session is over. Each poll acknowledges changes before it.
    *
@@ -101,12 +124,17 @@ public final class ChangeFollower {
     while (!cluster.isOver()) {
       try {
         FollowChangesRequest.Builder request = request().setKnown(status).setKnownIndex(logIndex);
-        ChangeFeed feed =
-            fetch(request.setAcknowledged(acknowledgeable.applyAsLong(request.getAfter())));
+        passedOn = acknowledgeable.applyAsLong(request.getAfter());
+        ChangeFeed feed = fetch(request.setAcknowledged(passedOn).setKnownLockTurns(lockTurns));
         isRelayed = feed.getRelaysAcknowledgements();
+        isPushed = feed.getIsPushed();
         apply(feed);
+        // Each node has a counter of its own.
+        lockEvents.addAndGet(feed.getLockTurns() == lockTurns ? 0 : 1);
+        lockTurns = feed.getLockTurns();
         onNews.run();
       } catch (TrivetException e) {
+        isPushed = false;
         LOG.debug(getMarker("ChangeFollower.poll-failed"), "failed to poll for changes", e);
         Thread.sleep(RETRY);
       }
@@ -125,6 +153,11 @@ public final class ChangeFollower {
   /** Applies every change that was committed before this call. */
   public void catchUp() {
     applyFully(fetch(request()));
+  }
+
+  /** The mount's current status. Applies nothing. */
+  public MountStatus fetchStatus() {
+    return fetch(request().setAfter(Long.MAX_VALUE)).getStatus();
   }
 
   /** Applies the changes up to a position that is known to exist. */
@@ -156,7 +189,7 @@ public final class ChangeFollower {
   /** Applies a change of this mount, which was committed at a log index, and all before it. */
   public void applyOwn(VolumeChange change, long index) {
     long previous = change.getPosition() - 1;
-    await(() -> applied >= previous, POLL_WAIT);
+    await(() -> applied >= previous, isPushed ? PUSH_WAIT : POLL_WAIT);
     while (applied < previous) {
       poll(index);
     }
@@ -184,7 +217,8 @@ public final class ChangeFollower {
     advanceTo(feed.getPosition());
   }
 
-  private void apply(ChangeFeed feed) {
+  /** Applies a feed that begins at or before the applied position. */
+  public void apply(ChangeFeed feed) {
     lock.lock();
     try {
       cluster.changed(List.of(), feed.getLogIndex());
@@ -242,12 +276,15 @@ public final class ChangeFollower {
     return seenByOthers;
   }
 
-  /** Waits until a change of another mount follows the given one, but no longer than the limit. */
-  public void awaitForeign(long after, Duration limit) {
-    await(() -> lastForeign > after, limit);
+  /** The position of the last applied change of another mount. */
+  public long lastForeign() {
+    return lastForeign;
   }
 
   private void await(BooleanSupplier isDone, Duration limit) {
+    if (isDone.getAsBoolean()) {
+      return;
+    }
     lock.lock();
     try {
       long left = limit.toNanos();

@@ -19,6 +19,7 @@ public final class MountUpdater {
   private final ReentrantLock numbering = LockOrder.newFairLock(LockRank.UPDATES);
 
   private final AtomicLong sequence = new AtomicLong();
+  private final AtomicLong lockSequence = new AtomicLong();
   private final AtomicLong acknowledged = new AtomicLong();
 
   public MountUpdater(Cluster cluster) {
@@ -28,6 +29,7 @@ public final class MountUpdater {
   /** Makes later updates follow a number. Called before the first one. */
   public void continueAfter(long base) {
     sequence.set(base);
+    lockSequence.set(base);
   }
 
   /** The highest acknowledgement that is committed. */
@@ -35,7 +37,17 @@ public final class MountUpdater {
     return acknowledged.get();
   }
 
-  /** Sends a request for locks or for a mode. */
+  /** A renewal has committed an acknowledgement. */
+  public void renewed(long position) {
+    acknowledged.accumulateAndGet(position, Math::max);
+  }
+
+  /** The next number for a request to the leader's locks. They rise across processes too. */
+  public long nextLockSequence() {
+    return lockSequence.incrementAndGet();
+  }
+
+  /** Sends a request for stored locks or for a mode. */
   public MountUpdateResult request(MountUpdate.Builder update) {
     numbering.lock();
     try {

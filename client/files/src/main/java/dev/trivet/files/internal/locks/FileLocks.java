@@ -1,5 +1,6 @@
 package dev.trivet.files.internal.locks;
 
+import com.google.common.collect.Maps;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.content.OpenFiles;
@@ -8,7 +9,9 @@ import dev.trivet.files.internal.feed.MountUpdater;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.posix.internal.LockRanges;
 import dev.trivet.proto.resume.SavedLock;
+import dev.trivet.proto.sharing.LockEpoch;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.MountUpdateResult;
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file locks of a mount's processes. Conflicts among them are decided here. Unless the mount
- * owns the file, the cluster also stores the ranges that they hold and decides conflicts with other
+ * owns the file, the cluster also keeps the ranges that they hold and decides conflicts with other
  * mounts.
  *
  * <p>Locks carry data: buffered writes are committed before a lock is given up, and all earlier
@@ -39,10 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileLocks {
 
-  /** The cluster's limits. */
-  private static final int MAX_RANGES = 256;
-
-  private static final int MAX_FILES = 4096;
   private static final int STRIPES = 64;
   private static final long CANCELLATION_CHECK_MILLIS = 50;
 
@@ -58,6 +57,9 @@ public final class FileLocks {
   /** A mount that has given way asks again after this time, in case the other never comes. */
   private static final Duration GAVE_WAY_RETRY = Duration.ofMillis(250);
 
+  /** The leader keeps the place of a waiter that asks this often. */
+  private static final Duration PLACE_RENEWAL = Duration.ofSeconds(1);
+
   private static final Duration CLOSING_CHECK = Duration.ofMillis(20);
 
   /** Serializes the changes of some files' locks. */
@@ -71,7 +73,8 @@ public final class FileLocks {
   }
 
   private final ChangeFollower follower;
-  private final StoredLocks stored;
+  private final GrantedLocks granted;
+  private final ClusterLocks cluster;
   private final SharedMemoryGuard memory;
   private final List<Stripe> stripes = Stream.generate(Stripe::new).limit(STRIPES).toList();
 
@@ -88,11 +91,12 @@ public final class FileLocks {
 
   private volatile BooleanSupplier isBacklogged = () -> false;
 
-  private final Semaphore fileSlots = new Semaphore(MAX_FILES);
+  private final Semaphore fileSlots = new Semaphore(LockRanges.MAX_FILES);
 
   public FileLocks(Changes changes, OpenFiles files, MountUpdater updates) {
     this.follower = changes.store().follower();
-    this.stored = new StoredLocks(changes, files, updates);
+    this.granted = new GrantedLocks(changes.store(), updates);
+    this.cluster = new ClusterLocks(changes, files, granted);
     this.memory = new SharedMemoryGuard(changes::featureLevel);
   }
 
@@ -108,7 +112,8 @@ public final class FileLocks {
     if (local != null || isLocal(inode)) {
       return local;
     }
-    MountUpdateResult result = stored.send(update(inode, List.of(wanted)).setIsTest(true));
+    MountUpdateResult result =
+        granted.update(update(inode, List.of(wanted)).setIsTest(true).build());
     if (!result.hasConflict()) {
       return null;
     }
@@ -118,7 +123,7 @@ public final class FileLocks {
 
   /** Whether locks of a file need no request now. */
   public boolean isLocal(long inode) {
-    return stored.isLocal(inode);
+    return cluster.isLocal(inode);
   }
 
   /**
@@ -190,12 +195,14 @@ public final class FileLocks {
       if (attempt(inode, wanted, true, isAbandoned)) {
         return true;
       }
-      long checks =
-          stripe.givenWay.get() == givenWay
-              ? Long.MAX_VALUE
-              : GAVE_WAY_RETRY.toMillis() / CANCELLATION_CHECK_MILLIS;
+      long end =
+          System.nanoTime()
+              + (stripe.givenWay.get() == givenWay ? PLACE_RENEWAL : GAVE_WAY_RETRY).toNanos();
+      boolean asksAgain = stripe.givenWay.get() != givenWay;
       synchronized (this) {
-        for (; checks > 0 && events(stripe) == seen && !isCancelled.getAsBoolean(); checks--) {
+        while (events(stripe) == seen
+            && !isCancelled.getAsBoolean()
+            && !((asksAgain || granted.isInMemory()) && System.nanoTime() - end >= 0)) {
           wait(CANCELLATION_CHECK_MILLIS);
         }
       }
@@ -207,12 +214,13 @@ public final class FileLocks {
 
   /** Gives up the place that a cancelled {@link #lock} has among the waiters of other mounts. */
   public void endWait(long inode) {
-    stored.endWait(inode);
+    cluster.endWait(inode);
   }
 
   /** Rises whenever a lock of the stripe may have become free. */
   private long events(Stripe stripe) {
-    return stripe.changes.get() + follower.status().getUnlocks();
+    LockEpoch epoch = follower.status().getLockEpoch();
+    return stripe.changes.get() + follower.lockEvents() + epoch.getIndex() + epoch.getTerm();
   }
 
   /** Makes the waiters check for events. */
@@ -270,7 +278,7 @@ public final class FileLocks {
   /** Fails if another mount shares a lock already. The front end reports what follows. */
   private boolean guard(long inode) {
     memory.add(inode);
-    if (!isLocal(inode) && stored.send(update(inode, locks(inode))).hasConflict()) {
+    if (!isLocal(inode) && granted.update(update(inode, locks(inode)).build()).hasConflict()) {
       memory.remove(inode);
     }
     return memory.contains(inode);
@@ -356,7 +364,9 @@ public final class FileLocks {
         .toList();
   }
 
-  /** Called before any lock is taken. */
+  /**
+   * Takes over the locks of the previous process, and reports them. Called before any other method.
+   */
   public void restore(List<SavedLock> saved) {
     held.putAll(
         saved.stream()
@@ -367,6 +377,18 @@ public final class FileLocks {
     fileSlots.acquireUninterruptibly(held.size());
     held.keySet().forEach(marks::closed);
     saved.stream().filter(SavedLock::getGuardsMemory).forEach(lock -> memory.add(lock.getInode()));
+    granted.replaceAll(
+        Maps.toMap(held.keySet(), inode -> update(inode, locks(inode)).getRangesList()));
+  }
+
+  /** Reports the mount's locks if the cluster has begun a new epoch. Called at each tick. */
+  public void reportIfDue() {
+    var unused = granted.reportedEpoch();
+  }
+
+  /** Whether a file has a lock, or one is being requested. */
+  public boolean isInUse(long inode) {
+    return granted.mayHave(inode) || held.containsKey(inode);
   }
 
   /** The files that have locks. */
@@ -375,29 +397,29 @@ public final class FileLocks {
   }
 
   /**
-   * Stores a file's locks on the cluster. It must be paused or unowned, so that later ones go there
+   * Gives a file's locks to the cluster. It must be paused or unowned, so that later ones go there
    * too.
    */
   public void publish(long inode) {
     change(
         inode,
         () -> {
-          if (held.containsKey(inode) && !stored.contains(inode)) {
-            stored.send(update(inode, locks(inode)));
+          if (held.containsKey(inode) && !cluster.contains(inode)) {
+            granted.update(update(inode, locks(inode)).setIsHeld(true).build());
           }
           return true;
         });
   }
 
   /**
-   * Runs a request to be alone while no lock changes. If it is granted, the cluster has dropped the
-   * stored locks.
+   * Runs a request to be alone while no lock changes. If it is granted, the cluster keeps no locks
+   * any more.
    */
   public void becomeAlone(BooleanSupplier request) {
     stripes.forEach(stripe -> stripe.lock.lock());
     try {
-      if (request.getAsBoolean()) {
-        stored.clear();
+      if (request.getAsBoolean() && !granted.isEmpty()) {
+        granted.replaceAll(Map.of());
       }
     } finally {
       stripes.forEach(stripe -> stripe.lock.unlock());
@@ -427,15 +449,23 @@ public final class FileLocks {
       long inode, List<ProcessLock> after, @Nullable ProcessLock wanted, boolean waits) {
     List<ProcessLock> before = locks(inode);
     LockUpdate.Builder update = update(inode, after).setWaits(waits);
-    if (waits && wanted != null && stored.hasQueue()) {
+    if (waits && wanted != null && cluster.hasQueue()) {
       update.setAwaited(memory.published(inode, wanted.range()));
     }
     boolean isNewFile = before.isEmpty() && !after.isEmpty();
-    if (update.getRangesCount() > MAX_RANGES || (isNewFile && !fileSlots.tryAcquire())) {
+    if (update.getRangesCount() > LockRanges.MAX_RANGES || (isNewFile && !fileSlots.tryAcquire())) {
       throw new ErrnoException(Errno.ENOLCK);
     }
     boolean givesUp = !after.containsAll(before);
-    MountUpdateResult result = stored.replace(update, () -> update(inode, before), givesUp);
+    MountUpdateResult result;
+    try {
+      result =
+          cluster.replace(
+              update, wanted == null ? null : memory.published(inode, wanted.range()), givesUp);
+    } catch (ErrnoException e) {
+      fileSlots.release(isNewFile ? 1 : 0);
+      throw e;
+    }
     if (result.getWasAwaited()) {
       stripe(inode).yieldsUntilNanos = System.nanoTime() + YIELD.toNanos();
     }

@@ -16,6 +16,7 @@ import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.SetXattr;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,9 @@ public final class InodeAttributes {
     if (file != null && cache.run(() -> tryBuffer(file, change))) {
       return get(inode);
     }
+    if (file != null && trySetAfterWrites(file, change)) {
+      return get(inode);
+    }
     // Emptying a file must work even if its writes cannot be stored.
     if (file != null && (!empties(change) || file.hasBufferedAttributes())) {
       Futures.join(file.flush());
@@ -60,6 +64,28 @@ public final class InodeAttributes {
     }
     changes.awaitSeen();
     return get(inode);
+  }
+
+  /** Lets a change share the command of the file's buffered writes. Returns false if it cannot. */
+  private boolean trySetAfterWrites(OpenFile file, SetAttributes change) {
+    if (empties(change) || change.hasMode() || file.isJournaled()) {
+      return false;
+    }
+    Operation operation = changes.proposed(Operation.newBuilder().setSetAttributes(change));
+    CompletableFuture<Void> committed =
+        cache.<@Nullable CompletableFuture<Void>>run(
+            () -> {
+              InodeRules.requireChangeable(cache.inode(change.getInode()).attributes(), change);
+              return file.flushWith(operation);
+            });
+    if (committed == null) {
+      return false;
+    }
+    changes.sendFor(committed);
+    Futures.join(committed);
+    changes.awaitCommit(file.proposedSequence());
+    changes.awaitSeen();
+    return true;
   }
 
   private static boolean empties(SetAttributes change) {

@@ -1,5 +1,7 @@
 package dev.trivet.files.internal.session;
 
+import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.session.RenewalAcknowledgements;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
@@ -8,6 +10,7 @@ import dev.trivet.proto.api.WriteExtentResponse;
 import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * The cluster, as one mount sees it. Requests block during an outage, and fail with {@link
@@ -44,6 +47,27 @@ public interface Cluster {
    * but SESSION_EXPIRED is a rejection.
    */
   MutateResponse mutate(MutateRequest.Builder request);
+
+  /** Whether {@link #beginMutation} may be called. Does not block. */
+  default boolean canBeginMutation() {
+    return false;
+  }
+
+  /**
+   * Sends a mutation without blocking. The result completes it as {@link #mutate} does. Mutations
+   * are completed in order; after a rejection, those that follow it are never applied.
+   *
+   * @param follows whether the previous mutation is not completed yet
+   */
+  default Supplier<MutateResponse> beginMutation(MutateRequest.Builder request, boolean follows) {
+    return () -> mutate(request);
+  }
+
+  /** Lets the session's renewals commit acknowledgements, if they can. */
+  default void acknowledgeWithRenewals(RenewalAcknowledgements source) {}
+
+  /** Offers all bytes that a file had at a log index, for later reads. */
+  default void cacheContent(long inode, long logIndex, ByteString content) {}
 
   /** Stores bytes as one extent. */
   WriteExtentResponse upload(List<ByteBuffer> content);

@@ -3,6 +3,7 @@ package dev.trivet.files.internal.session;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.session.RenewalAcknowledgements;
 import dev.trivet.client.internal.session.SessionCalls;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
@@ -21,6 +22,7 @@ import dev.trivet.xattr.Xattrs;
 import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,13 +85,38 @@ public record SessionCluster(VolumeSession session) implements Cluster, Metadata
 
   @Override
   public MutateResponse mutate(MutateRequest.Builder request) {
+    return decided(() -> session.calls().mutate(request));
+  }
+
+  @Override
+  public boolean canBeginMutation() {
+    return session.calls().canBeginMutation();
+  }
+
+  @Override
+  public Supplier<MutateResponse> beginMutation(MutateRequest.Builder request, boolean follows) {
+    Supplier<MutateResponse> begun = session.calls().beginMutation(request, follows);
+    return () -> decided(begun);
+  }
+
+  private static MutateResponse decided(Supplier<MutateResponse> mutation) {
     try {
-      return session.calls().mutate(request);
+      return mutation.get();
     } catch (TrivetException e) {
       throw SessionRetries.isUndecided(e.code())
           ? ErrorCode.SESSION_EXPIRED.exception("the outcome of a change is unknown", e)
           : e;
     }
+  }
+
+  @Override
+  public void acknowledgeWithRenewals(RenewalAcknowledgements source) {
+    session.acknowledgeWithRenewals(source);
+  }
+
+  @Override
+  public void cacheContent(long inode, long logIndex, ByteString content) {
+    session.cacheContent(inode, logIndex, content);
   }
 
   @Override

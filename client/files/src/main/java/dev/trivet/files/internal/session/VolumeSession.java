@@ -1,10 +1,13 @@
 package dev.trivet.files.internal.session;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.session.ClientSession;
+import dev.trivet.client.internal.session.FramedTransport;
 import dev.trivet.client.internal.session.SessionClock;
 import dev.trivet.client.internal.session.SessionGrant;
 import dev.trivet.client.internal.session.SessionRetries;
+import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.mount.data.CallActivity;
 import dev.trivet.mount.data.DataPath;
 import dev.trivet.mount.journal.SyncCounts;
@@ -13,11 +16,15 @@ import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +43,25 @@ public final class VolumeSession extends ClientSession {
 
   private static final Duration SHORTEST_LEASE = Duration.ofSeconds(5);
 
+  /** Lets the data path route the calls that block. */
+  private record NearestFirst(DataPath data, SessionTransport transport)
+      implements SessionTransport {
+    @Override
+    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
+      return data.call(method, request, options);
+    }
+
+    @Override
+    public boolean canBegin() {
+      return transport.canBegin();
+    }
+
+    @Override
+    public <Q, A> Supplier<A> begin(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
+      return transport.begin(method, request, options);
+    }
+  }
+
   private final DataPath data;
   private final LongSupplier nanoTime;
   private final @Nullable FrameClient frames;
@@ -45,9 +71,10 @@ public final class VolumeSession extends ClientSession {
       Channel channel,
       SessionGrant grant,
       DataPath data,
+      SessionTransport transport,
       SessionRetries retries,
       LongSupplier nanoTime) {
-    super(channel, grant, data::call, retries);
+    super(channel, grant, new NearestFirst(data, transport), retries);
     this.nanoTime = nanoTime;
     this.data = data;
     this.frames = FrameClient.of(channel);
@@ -86,7 +113,8 @@ public final class VolumeSession extends ClientSession {
       String volume, String holder, Duration timeToLive) {
     return SessionGrant.request(volume, holder, timeToLive)
         .setLease(lease(timeToLive))
-        .setCanDelegate(true);
+        .setCanDelegate(true)
+        .setCanReportLocks(true);
   }
 
   private static LeaseTerms.Builder lease(Duration timeToLive) {
@@ -115,15 +143,20 @@ public final class VolumeSession extends ClientSession {
   private static VolumeSession start(Channel channel, SessionGrant grant, LongSupplier nanoTime) {
     SessionRecord record = grant.session();
     SessionClock clock = grant.newClock(nanoTime, MARGIN);
+    AtomicInteger level = new AtomicInteger();
+    SessionTransport transport = FramedTransport.over(channel, level::get, clock::isOver);
     // A writer can end a read-only session at any time.
     DataPath data =
         new DataPath(
-            channel, record.getSessionId(), () -> !record.getIsReadOnly() && clock.isCertain());
-    SessionEvents events = new SessionEvents(record.getVolume(), data);
+            channel,
+            transport,
+            record.getSessionId(),
+            () -> !record.getIsReadOnly() && clock.isCertain());
+    SessionEvents events = new SessionEvents(record.getVolume(), data, level::set);
     // Retry timeouts use the programs' clock, which stops while the machine is suspended.
     SessionRetries retries =
         new SessionRetries(clock, SessionRetries.Mode.WAIT, events, System::nanoTime);
-    VolumeSession session = new VolumeSession(channel, grant, data, retries, nanoTime);
+    VolumeSession session = new VolumeSession(channel, grant, data, transport, retries, nanoTime);
     session.start();
     return session;
   }
@@ -142,6 +175,11 @@ public final class VolumeSession extends ClientSession {
   /** As {@link DataPath#changed}. */
   public void changed(List<Long> inodes, long logIndex) {
     data.changed(inodes, logIndex);
+  }
+
+  /** As {@link DataPath#cacheContent}. */
+  void cacheContent(long inode, long logIndex, ByteString content) {
+    data.cacheContent(inode, logIndex, content);
   }
 
   /** Null if the channel offers no framed connections. */

@@ -1,24 +1,41 @@
 package dev.trivet.files.internal.sharing;
 
+import dev.trivet.client.internal.session.FramedTransport;
+import dev.trivet.client.internal.session.RenewalAcknowledgements;
 import dev.trivet.files.internal.changes.Orphans;
 import dev.trivet.files.internal.changes.StoredFiles;
 import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.feed.ChangeFollower;
 import dev.trivet.files.internal.feed.MountUpdater;
 import dev.trivet.files.internal.session.Cluster;
+import dev.trivet.proto.internal.sessions.Acknowledgement;
+import dev.trivet.proto.internal.sessions.MountSessionsGrpc;
 import dev.trivet.proto.sharing.MountUpdate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
-/** Acknowledges changes in the log, declines offers, and releases unlinked files. Thread-safe. */
-final class Acknowledger {
+/**
+ * Acknowledges the changes that a poll could not, declines offers, and releases unlinked files.
+ *
+ * <p>While a node passes acknowledgements on from memory, the log needs them only for trimming, and
+ * the session's renewals carry them there. Thread-safe.
+ */
+final class Acknowledger implements RenewalAcknowledgements {
   private static final Duration IDLE = Duration.ofMillis(100);
   private static final Duration LEASE_CHECK = Duration.ofMillis(20);
 
-  /** While polls carry the acknowledgements, the log needs them only for trimming and renewals. */
+  /** Between commands that release files, or that acknowledge in a cluster that is not upgraded. */
   private static final Duration LOG_INTERVAL = Duration.ofMillis(250);
+
+  /** How long an acknowledgement waits for a renewal. */
+  private static final Duration RENEWAL_WAIT = Duration.ofMillis(1500);
+
+  /** A quarter of the changes that the cluster keeps before it makes writers wait. */
+  private static final int MAX_UNLOGGED = 1024;
 
   /** The inodes of the offer at a position that this mount still uses. */
   private record Declined(long position, List<Long> inodes) {}
@@ -32,8 +49,14 @@ final class Acknowledger {
   /** Not committed yet; oldest first. A mount has one offer at a time. */
   private final Queue<Declined> declined = new ConcurrentLinkedQueue<>();
 
-  /** Confined to the thread that calls {@link #step}. */
+  private final Semaphore wakeUps = new Semaphore(0);
+
+  /** When the log last had all that could be acknowledged. */
+  private volatile long loggedNanos;
+
+  // Confined to the thread that calls step.
   private long nextLogNanos;
+  private long passedOn;
 
   Acknowledger(StoredFiles store, MountUpdater updates, EntryLeases leases, OpenFiles files) {
     this.cluster = store.cluster();
@@ -42,11 +65,13 @@ final class Acknowledger {
     this.leases = leases;
     this.files = files;
     this.nextLogNanos = cluster.nanoTime();
+    this.loggedNanos = nextLogNanos;
   }
 
   /** Must be called before the offer counts as applied. */
   void decline(long position, List<Long> inodes) {
     declined.add(new Declined(position, inodes));
+    wakeUps.release();
   }
 
   /** The last of the applied changes that may be acknowledged. */
@@ -56,8 +81,29 @@ final class Acknowledger {
         first == null ? applied : Math.min(applied, first.position() - 1));
   }
 
+  @Override
+  public long acknowledgeable() {
+    return acknowledgeable(follower.applied());
+  }
+
+  @Override
+  public void committed(long position) {
+    updates.renewed(position);
+    loggedNanos = cluster.nanoTime();
+  }
+
+  /** Called when changes have arrived. */
+  void wakeIfNeeded() {
+    long foreign = follower.lastForeign();
+    if (foreign > updates.acknowledged()
+        && (!follower.isRelayed() || acknowledgeable() < foreign)
+        && wakeUps.availablePermits() == 0) {
+      wakeUps.release();
+    }
+  }
+
   /** Sends what is due, or waits briefly for something to be. */
-  void step() {
+  void step() throws InterruptedException {
     long applied = follower.applied();
     Declined first = declined.peek();
     if (first != null) {
@@ -67,27 +113,55 @@ final class Acknowledger {
       // The running poll could not acknowledge the changes that followed the offer.
       nextLogNanos = cluster.nanoTime();
     } else if (!sendDue(applied)) {
-      // No mount waits for the acknowledgement of this mount's own changes, which only trims the
-      // feed.
-      follower.awaitForeign(applied, updates.acknowledged() < applied ? LEASE_CHECK : IDLE);
+      boolean isHeldBack =
+          Math.max(passedOn, Math.max(follower.passedOn(), updates.acknowledged()))
+              < follower.lastForeign();
+      if (wakeUps.tryAcquire((isHeldBack ? LEASE_CHECK : IDLE).toNanos(), TimeUnit.NANOSECONDS)) {
+        wakeUps.drainPermits();
+      }
     }
   }
 
   /** Returns whether more may be due. */
   private boolean sendDue(long applied) {
-    if (follower.isRelayed() && cluster.nanoTime() - nextLogNanos < 0) {
+    long position = acknowledgeable(applied);
+    boolean usesRenewals = follower.isRelayed() && cluster.featureLevel() >= FramedTransport.LEVEL;
+    if (usesRenewals) {
+      passOn(position);
+    }
+    long now = cluster.nanoTime();
+    long unlogged = position - updates.acknowledged();
+    if (unlogged <= 0) {
+      loggedNanos = now;
+    }
+    if (follower.isRelayed() && now - nextLogNanos < 0 && unlogged < MAX_UNLOGGED) {
       return false;
     }
-    long position = acknowledgeable(applied);
     List<Long> released = files.takeReleasable(applied, /* ignoresGrace= */ false);
-    if (position > updates.acknowledged() || !released.isEmpty()) {
+    boolean mayWait =
+        usesRenewals && unlogged < MAX_UNLOGGED && now - loggedNanos < RENEWAL_WAIT.toNanos();
+    if ((unlogged > 0 && !mayWait) || !released.isEmpty()) {
       updates.send(MountUpdate.newBuilder().setAcknowledged(position).addAllReleased(released));
+      loggedNanos = cluster.nanoTime();
       if (released.size() == Orphans.MAX_RELEASED_AT_ONCE) {
         return true;
       }
       nextLogNanos = cluster.nanoTime() + LOG_INTERVAL.toNanos();
     }
     return false;
+  }
+
+  /** Acknowledges changes of other mounts that had to wait when the running poll began. */
+  private void passOn(long position) {
+    long sent = Math.max(passedOn, follower.passedOn());
+    if (position > sent && follower.lastForeign() > sent) {
+      Acknowledgement.Builder request = Acknowledgement.newBuilder().setPosition(position);
+      var unused =
+          cluster.call(
+              MountSessionsGrpc.getAcknowledgeMethod(),
+              request.setSessionId(cluster.sessionId()).build());
+      passedOn = position;
+    }
   }
 
   /** Releases every unlinked file that is not in use. */

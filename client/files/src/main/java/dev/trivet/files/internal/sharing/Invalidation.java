@@ -36,7 +36,7 @@ record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, Front
 
   private boolean isInUse(long inode) {
     return parts.files().find(inode) != null
-        || parts.locks().lockedFiles().contains(inode)
+        || parts.locks().isInUse(inode)
         || parts.leases().hasNameIn(inode)
         || frontEnd.isInUse(inode);
   }

@@ -59,6 +59,7 @@ public final class SharedVolume {
   public void join(FrontEnd frontEnd, Duration limit) {
     long began = parts.cluster().nanoTime();
     follow(frontEnd);
+    locks().reportIfDue();
     while (follower.status().getIsOtherAlone()) {
       if (parts.cluster().nanoTime() - began > limit.toNanos()) {
         throw ErrorCode.VOLUME_IN_USE.exception(
@@ -84,7 +85,6 @@ public final class SharedVolume {
   public void resume(FrontEnd frontEnd, long base, List<SavedLock> locks, Runnable reopen) {
     parts.updates().continueAfter(base);
     locks().restore(locks);
-    locks().lockedFiles().forEach(locks()::publish);
     parts.updates().request(MountUpdate.newBuilder().setAlone(false));
     follow(frontEnd);
     reopen.run();
@@ -106,8 +106,10 @@ public final class SharedVolume {
                 acknowledger::acknowledgeable,
                 () -> {
                   locks().wake();
+                  acknowledger.wakeIfNeeded();
                   returns.wakeIfAwaited();
                 }));
+    parts.cluster().acknowledgeWithRenewals(acknowledger);
     repeat("volume-acknowledger", acknowledger::step);
     repeat("volume-grants", grants::step);
     repeat("volume-returns", returns::run);
@@ -123,6 +125,7 @@ public final class SharedVolume {
         "volume-locks",
         () -> {
           Thread.sleep(OpenFiles.ROUND);
+          locks().reportIfDue();
           locks().expireCloses();
         });
   }

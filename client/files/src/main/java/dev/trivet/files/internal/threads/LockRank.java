@@ -18,8 +18,14 @@ public enum LockRank {
   /** Held while a file's locks change. Only {@code FileLocks.becomeAlone} takes several. */
   FILE_LOCKS,
 
+  /** Held while the mount reports its locks for a new epoch. */
+  LOCK_REPORTS,
+
   /** Held while a numbered update is in flight. */
   UPDATES,
+
+  /** Held while a command is sent ahead, which does not block. */
+  COMMANDS,
 
   /** Held while the feed is applied. No request is made under this lock or a later one. */
   FOLLOWER,

@@ -8,6 +8,7 @@ import dev.trivet.client.internal.rpc.Tokens;
 import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -90,6 +91,18 @@ public final class FrameClient implements AutoCloseable {
    */
   public List<String> endpoints() {
     return routing.knownEndpoints();
+  }
+
+  /** Where the leader and the nearest node are. */
+  @Internal
+  public NearestNode routing() {
+    return routing;
+  }
+
+  /** The channel that {@link #attachTo} has wrapped; any other channel is returned as it is. */
+  @Internal
+  public static Channel unwrap(Channel channel) {
+    return channel instanceof Carrier carrier ? carrier.channel : channel;
   }
 
   /**

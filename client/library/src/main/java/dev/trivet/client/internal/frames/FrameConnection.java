@@ -10,6 +10,7 @@ import dev.trivet.frames.FrameWriter;
 import dev.trivet.frames.Frames;
 import dev.trivet.frames.TlsTransport;
 import dev.trivet.frames.Transport;
+import dev.trivet.frames.internal.SessionFrames;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,7 +50,10 @@ public final class FrameConnection implements AutoCloseable {
   private String memberName = "";
   private String incarnation = "";
   private int pending;
-  private boolean isFlushed = true;
+
+  /** Volatile for a {@link SocketMessages}, which waits while other threads send. */
+  private volatile boolean isFlushed = true;
+
   private boolean hasInput;
 
   /** Whether the writer refers to buffers of {@link #sendUncopied}, which are no backlog. */
@@ -181,6 +185,11 @@ public final class FrameConnection implements AutoCloseable {
     return isFlushed;
   }
 
+  /** Ends the current or the next {@link #awaitProgress}. Any thread may call it. */
+  void wakeUp() {
+    waiter.wakeUp();
+  }
+
   /** Waits until {@link #poll} may make progress, or for the timeout. */
   void awaitProgress(long timeoutNanos) {
     waiter.await(alone, timeoutNanos);
@@ -195,6 +204,19 @@ public final class FrameConnection implements AutoCloseable {
   }
 
   private @Nullable ByteBuffer poll(IntFunction<ByteBuffer> buffers) {
+    ByteBuffer payload = pollFrame(buffers);
+    if (payload == null) {
+      return null;
+    }
+    pending--;
+    if (reader.type() != Frames.OK) {
+      throw error(payload);
+    }
+    return payload;
+  }
+
+  /** As {@link #poll}, for a frame of any type. */
+  @Nullable ByteBuffer pollFrame(IntFunction<ByteBuffer> buffers) {
     requireOpen();
     if (!isFlushed) {
       flush();
@@ -206,18 +228,29 @@ public final class FrameConnection implements AutoCloseable {
       throw broken(e);
     }
     hasInput = payload != null && (reader.hasInput() || transport.hasInput());
-    if (payload == null) {
-      return null;
-    }
-    pending--;
-    if (reader.type() == Frames.OK) {
-      return payload;
-    }
+    return payload;
+  }
+
+  /** Of the frame that was returned last. */
+  int type() {
+    return reader.type();
+  }
+
+  /** Decodes an error. If it rejects the connection's token, this closes the connection. */
+  TrivetException error(ByteBuffer payload) {
     TrivetException error = Frames.decodeError(payload);
     if (client.dropIfRejected(token, error)) {
       close();
     }
-    throw error;
+    return error;
+  }
+
+  /** As {@link #send}, for a message of {@link SessionFrames}. */
+  void sendMessage(int type, long number, ByteBuffer message) {
+    requireOpen();
+    SessionFrames.write(type, number, message, writer::add);
+    flush();
+    writer.copyUnsent();
   }
 
   /**

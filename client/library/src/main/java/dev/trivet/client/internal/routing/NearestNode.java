@@ -2,6 +2,7 @@ package dev.trivet.client.internal.routing;
 
 import com.google.protobuf.Empty;
 import dev.trivet.client.internal.threads.BackgroundThreads;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.ObjectsGrpc;
 import io.grpc.CallOptions;
@@ -104,6 +105,12 @@ public final class NearestNode implements ClientInterceptor {
         .filter(endpoint -> !endpoint.isEmpty())
         .distinct()
         .toList();
+  }
+
+  /** The leader's address; empty if it is not known. */
+  @Internal
+  public String leader() {
+    return hint.address();
   }
 
   /** The nearest endpoint, or else the leader's; empty if neither is known. */

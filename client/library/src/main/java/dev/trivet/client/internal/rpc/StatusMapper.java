@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -79,6 +80,20 @@ public final class StatusMapper {
           default -> mayHaveApplied ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.INTERNAL;
         };
     return code.exception(text, failure);
+  }
+
+  /** The failure of a call from which {@link #of} recovers an error. */
+  @Internal
+  public static StatusRuntimeException toStatus(TrivetException error) {
+    Metadata trailers = new Metadata();
+    trailers.put(ERROR, error.code().name());
+    return error
+        .code()
+        .grpcCode()
+        .toStatus()
+        .withDescription(error.getMessage())
+        .withCause(error)
+        .asRuntimeException(trailers);
   }
 
   private static String describe(Status status) {

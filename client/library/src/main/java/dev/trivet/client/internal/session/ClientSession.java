@@ -3,6 +3,7 @@ package dev.trivet.client.internal.session;
 import dev.trivet.client.internal.routing.Route;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
@@ -37,6 +38,7 @@ public class ClientSession implements AutoCloseable {
   private volatile int featureLevel;
   private volatile long renewedNanos;
   private volatile SessionGrant lastGrant;
+  private volatile @Nullable RenewalAcknowledgements acknowledgements;
 
   /** Since when renewals have been rejected without a break; null if the last one was not. */
   private volatile @Nullable Long rejectedNanos;
@@ -69,6 +71,12 @@ public class ClientSession implements AutoCloseable {
   public void start() {
     listener.renewed(opened);
     Thread.ofPlatform().daemon().name("volume-session").start(this::renewUntilOver);
+  }
+
+  /** Makes the renewals of a shared session carry acknowledgements, if the cluster allows it. */
+  @Internal
+  public void acknowledgeWithRenewals(RenewalAcknowledgements source) {
+    acknowledgements = source;
   }
 
   public SessionCalls calls() {
@@ -239,10 +247,13 @@ public class ClientSession implements AutoCloseable {
 
   private boolean renew(@Nullable LeaseTerms terms, Duration limit) {
     try {
+      RenewalAcknowledgements feed =
+          featureLevel >= FramedTransport.LEVEL ? acknowledgements : null;
+      long acknowledged = feed == null ? 0 : feed.acknowledgeable();
       SessionGrant grant =
           SessionGrant.renew(
               channel,
-              SessionGrant.renewal(record.getSessionId(), terms, lastGrant.canDelegate()),
+              lastGrant.renewal(terms).setAcknowledged(acknowledged).build(),
               SessionGrant.options(renewals, limit),
               clock::now);
       lastGrant = grant;
@@ -252,6 +263,9 @@ public class ClientSession implements AutoCloseable {
       rejectedNanos = null;
       clock.renewed(grant.sentNanos(), grant.length());
       lockoutNanos = null;
+      if (feed != null) {
+        feed.committed(acknowledged);
+      }
       return true;
     } catch (TrivetException e) {
       if (SessionRetries.isOutage(e.code()) || retries.waitsOut(e.code())) {

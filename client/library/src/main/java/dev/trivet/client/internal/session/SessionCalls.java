@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.LookupRequest;
@@ -20,7 +21,9 @@ import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -96,17 +99,53 @@ public final class SessionCalls {
    */
   public MutateResponse mutate(MutateRequest.Builder mutation) {
     requireWritable();
-    MutateRequest request =
-        mutation.setSessionId(sessionId).setSequence(mutations.incrementAndGet()).build();
-    return retries.run(
-        VolumesGrpc.getMutateMethod().getFullMethodName(),
-        true,
-        options -> attempt(request, options));
+    return finish(numbered(mutation), null);
   }
 
-  private MutateResponse attempt(MutateRequest request, CallOptions options) {
+  /** Whether {@link #beginMutation} may be called. Does not block. */
+  @Internal
+  public boolean canBeginMutation() {
+    return !isReadOnly && transport.canBegin();
+  }
+
+  /**
+   * Sends a mutation without blocking. The result completes it as {@link #mutate} does. Mutations
+   * are completed in order; after a rejection, those that follow it are never applied.
+   *
+   * @param follows whether the previous mutation is not completed yet
+   */
+  @Internal
+  public Supplier<MutateResponse> beginMutation(MutateRequest.Builder mutation, boolean follows) {
+    MutateRequest request = numbered(mutation.setFollows(follows ? mutations.get() : 0));
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(SessionRetries.ATTEMPT);
+    Supplier<MutateResponse> first =
+        transport.begin(VolumesGrpc.getMutateMethod(), request, options);
+    return () -> finish(request, first);
+  }
+
+  private MutateRequest numbered(MutateRequest.Builder mutation) {
+    return mutation.setSessionId(sessionId).setSequence(mutations.incrementAndGet()).build();
+  }
+
+  /**
+   * @param first the attempt that has begun, if any
+   */
+  private MutateResponse finish(MutateRequest request, @Nullable Supplier<MutateResponse> first) {
+    var method = VolumesGrpc.getMutateMethod();
+    AtomicReference<@Nullable Supplier<MutateResponse>> begun = new AtomicReference<>(first);
+    return retries.run(
+        method.getFullMethodName(),
+        true,
+        options ->
+            attempt(
+                request,
+                Objects.requireNonNullElse(
+                    begun.getAndSet(null), () -> transport.call(method, request, options))));
+  }
+
+  private MutateResponse attempt(MutateRequest request, Supplier<MutateResponse> call) {
     try {
-      MutateResponse response = transport.call(VolumesGrpc.getMutateMethod(), request, options);
+      MutateResponse response = call.get();
       retries.listener.mutated(request, response.getLogIndex());
       return response;
     } catch (StatusRuntimeException e) {

@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.session;
 
+import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -94,7 +95,8 @@ public final class SessionClock {
     return deadline != null && nanoTime.getAsLong() - deadline >= 0;
   }
 
-  boolean isOver() {
+  @Internal
+  public boolean isOver() {
     lock.lock();
     try {
       return isOver;

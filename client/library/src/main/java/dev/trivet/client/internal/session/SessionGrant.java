@@ -4,6 +4,7 @@ import dev.trivet.client.internal.routing.Route;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
@@ -27,15 +28,35 @@ import org.jspecify.annotations.Nullable;
  * @param sentNanos the monotonic clock before the request was sent
  * @param terms the lease to ask for in renewals; null for none
  * @param canDelegate as in the request that opened the session; every renewal repeats it
+ * @param canReportLocks likewise
  */
 public record SessionGrant(
-    SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
+    SessionResponse response,
+    long sentNanos,
+    @Nullable LeaseTerms terms,
+    boolean canDelegate,
+    boolean canReportLocks) {
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
+
+  @Internal
+  public SessionGrant {}
+
+  /** The grant of a session whose locks are always stored. */
+  public SessionGrant(
+      SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
+    this(response, sentNanos, terms, canDelegate, /* canReportLocks= */ false);
+  }
 
   /** The grant of a session without delegations. */
   public SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
     this(response, sentNanos, terms, /* canDelegate= */ false);
+  }
+
+  @Internal
+  @Override
+  public boolean canReportLocks() {
+    return canReportLocks;
   }
 
   /**
@@ -70,14 +91,13 @@ public record SessionGrant(
         long sent = nanoTime.getAsLong();
         SessionResponse opened =
             call(channel, VolumesGrpc.getOpenSessionMethod(), request, options(route, attempt));
+        SessionGrant grant =
+            new SessionGrant(
+                opened, sent, terms, request.getCanDelegate(), request.getCanReportLocks());
         // An earlier attempt may have opened the session, and its time would count from then.
         return isRetry
-            ? renew(
-                channel,
-                renewal(opened.getSession().getSessionId(), terms, request.getCanDelegate()),
-                options(route, attempt),
-                nanoTime)
-            : new SessionGrant(opened, sent, terms, request.getCanDelegate());
+            ? renew(channel, grant.renewal(terms).build(), options(route, attempt), nanoTime)
+            : grant;
       } catch (TrivetException e) {
         // The session that an earlier attempt opened may have expired before it was renewed.
         boolean isRetried = e.code().isTransient() || e.code() == ErrorCode.SESSION_EXPIRED;
@@ -99,14 +119,20 @@ public record SessionGrant(
     return resume(channel, sessionId, terms, /* canDelegate= */ false, nanoTime);
   }
 
-  /** As the other, for a process that may follow the protocol of delegations. */
+  /** As the other, for a process that may follow the protocols of delegations and lock epochs. */
   public static SessionGrant resume(
       Channel channel,
       long sessionId,
       LeaseTerms terms,
       boolean canDelegate,
       LongSupplier nanoTime) {
-    RenewSessionRequest request = renewal(sessionId, terms, canDelegate);
+    RenewSessionRequest request =
+        RenewSessionRequest.newBuilder()
+            .setSessionId(sessionId)
+            .setLease(terms)
+            .setCanDelegate(canDelegate)
+            .setCanReportLocks(canDelegate)
+            .build();
     Route route = new Route();
     while (true) {
       try {
@@ -124,13 +150,13 @@ public record SessionGrant(
     return CallOptions.DEFAULT.withDeadlineAfter(limit).withOption(Route.OPTION, route);
   }
 
-  static RenewSessionRequest renewal(
-      long sessionId, @Nullable LeaseTerms terms, boolean canDelegate) {
-    RenewSessionRequest.Builder request = RenewSessionRequest.newBuilder().setSessionId(sessionId);
-    if (terms != null) {
-      request.setLease(terms);
+  RenewSessionRequest.Builder renewal(@Nullable LeaseTerms wanted) {
+    RenewSessionRequest.Builder request =
+        RenewSessionRequest.newBuilder().setSessionId(session().getSessionId());
+    if (wanted != null) {
+      request.setLease(wanted);
     }
-    return request.setCanDelegate(canDelegate).build();
+    return request.setCanDelegate(canDelegate).setCanReportLocks(canReportLocks);
   }
 
   static SessionGrant renew(
@@ -140,7 +166,8 @@ public record SessionGrant(
         call(channel, VolumesGrpc.getRenewSessionMethod(), request, options),
         sent,
         request.hasLease() ? request.getLease().toBuilder().clearResumption().build() : null,
-        request.getCanDelegate());
+        request.getCanDelegate(),
+        request.getCanReportLocks());
   }
 
   private static <Q> SessionResponse call(
