@@ -60,6 +60,18 @@ public final class LeaderLocks implements LockDecisions {
 
   @Override
   public CompletableFuture<LocksDecision> decide(LocksRequest request) {
+    CompletableFuture<LocksDecision> first = decideOnce(request);
+    if (!first.isCompletedExceptionally()) {
+      return first;
+    }
+    // A rejection may fence the mount, which can have seen later rows on another node.
+    CompletableFuture<Long> confirmed = log.confirmLeadership();
+    return confirmed.isDone()
+        ? confirmed.thenCompose(_ -> decideOnce(request))
+        : confirmed.thenComposeAsync(_ -> decideOnce(request), Thread::startVirtualThread);
+  }
+
+  private CompletableFuture<LocksDecision> decideOnce(LocksRequest request) {
     LocksDecision decision;
     try {
       decision = decideNow(request);
@@ -138,7 +150,7 @@ public final class LeaderLocks implements LockDecisions {
     VolumeLocks locks = volumes.get(volume);
     if (locks == null || !locks.epoch().equals(epoch)) {
       drop(volume);
-      locks = new VolumeLocks(epoch, sessions, memory);
+      locks = new VolumeLocks(epoch, sessions, memory.newShare());
       volumes.put(volume, locks);
     }
     locks.retain(sessions);
