@@ -114,7 +114,7 @@ public final class MountUpdates {
           && mounts.lockEpochs().isStale(command)) {
         result.setIsStale(true);
       } else if (command.hasLocks()) {
-        LockTable.update(context, session, mounts, command.getLocks(), result);
+        LockTable.update(context, session, mounts, mounts.lockEpochs().locksOf(command), result);
       } else if (command.hasLocksStored()) {
         mounts.lockEpochs().stored(session.getSessionId());
       } else if (command.hasReturned()) {

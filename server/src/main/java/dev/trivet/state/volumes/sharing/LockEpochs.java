@@ -92,13 +92,22 @@ public final class LockEpochs {
     mounts.mount(sessionId).clearMustStoreLocks();
   }
 
+  /**
+   * The locks of an update. An older process that resumes a mount stores those that it holds with
+   * ordinary updates, and ignores a conflict.
+   */
+  public LockUpdate locksOf(MountUpdate update) {
+    Mount.Builder own = mounts.mount(update.getSessionId());
+    return own.getMustStoreLocks() && !own.getCanReportLocks()
+        ? update.getLocks().toBuilder().setIsHeld(true).build()
+        : update.getLocks();
+  }
+
   /** The other mounts whose locks must be stored before an update of locks can be decided. */
   public List<Long> awaitedBy(MountUpdate update) {
     Mount.Builder own = mounts.mount(update.getSessionId());
-    // An older process that resumes a mount stores its locks with ordinary updates.
-    boolean isResuming = own.getMustStoreLocks() && !own.getCanReportLocks();
-    LockUpdate locks = update.getLocks();
-    if (isResuming || locks.getIsHeld() || locks.getRangesCount() == 0 || isStale(update)) {
+    LockUpdate locks = locksOf(update);
+    if (locks.getIsHeld() || locks.getRangesCount() == 0 || isStale(update)) {
       return List.of();
     }
     return row.getMountsOrBuilderList().stream()
