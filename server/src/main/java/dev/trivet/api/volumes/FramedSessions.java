@@ -60,7 +60,7 @@ public final class FramedSessions {
   private final Map<Integer, Method<?, ?>> methods = new HashMap<>();
 
   public FramedSessions(
-      VolumesService volumes,
+      VolumesGrpc.AsyncService volumes,
       SharedMountsService mounts,
       MountSessionsService sessions,
       RequestMetrics metrics) {
