@@ -249,7 +249,10 @@ public final class FileLocks {
           }
           // The caller's close may have come already, and found nothing to unlock.
           if (isAbandoned.getAsBoolean()) {
-            replace(inode, before);
+            // A downgrade stays until that close, because other mounts may share the range now.
+            if (before.stream().noneMatch(wanted::weakens)) {
+              replace(inode, before);
+            }
             return false;
           }
           return true;

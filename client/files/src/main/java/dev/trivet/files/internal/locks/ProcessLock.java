@@ -46,6 +46,14 @@ public record ProcessLock(long owner, long handle, int pid, LockRange range) {
         && (range.getIsExclusive() || other.range.getIsExclusive());
   }
 
+  /** Whether this lock turns some of its owner's exclusive one into a shared one. */
+  boolean weakens(ProcessLock held) {
+    return owner == held.owner
+        && overlaps(held.range)
+        && held.range.getIsExclusive()
+        && !range.getIsExclusive();
+  }
+
   boolean overlaps(LockRange other) {
     return range.getIsFlock() == other.getIsFlock()
         && range.getStart() <= other.getEnd()
