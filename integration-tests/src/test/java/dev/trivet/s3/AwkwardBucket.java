@@ -23,6 +23,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.DeleteMarkerEntry;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
+import software.amazon.awssdk.services.s3.model.ObjectLockLegalHoldStatus;
 import software.amazon.awssdk.services.s3.model.ObjectVersion;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 
@@ -36,6 +37,9 @@ final class AwkwardBucket {
 
   /** The row that SeaweedFS cannot list, so that its import must fail. */
   static final String CONTROL_VERSIONS = "control-versions";
+
+  /** The row whose parts cannot be guessed, so that its ETag changes if the source hides them. */
+  private static final String UNEVEN_PARTS = "uneven-parts";
 
   private static final String MARKER = "marker ";
 
@@ -56,6 +60,7 @@ final class AwkwardBucket {
           new Row("tree", Set.of(), bucket -> bucket.versioned().tree()),
           new Row("history", Set.of(Kind.GARAGE), AwkwardBucket::history),
           new Row("contents", Set.of(), AwkwardBucket::contents),
+          new Row(UNEVEN_PARTS, Set.of(), AwkwardBucket::unevenParts),
           new Row("locks", Set.of(Kind.GARAGE), AwkwardBucket::locks),
           new Row(
               FULL_PAGES,
@@ -112,7 +117,11 @@ final class AwkwardBucket {
   private void dots() {
     versioned();
     putNumbered("../", 11);
-    List.of("..", "/lead", "two//slashes", "x/./y").forEach(key -> put(key, key));
+    List.of("..", "two//slashes", "x/./y").forEach(key -> put(key, key));
+    // Garage stores this object without the slash.
+    if (kind != Kind.GARAGE) {
+      put("/lead", "/lead");
+    }
   }
 
   /** A server that walks its folders meets these keys in another order than S3's. */
@@ -159,8 +168,18 @@ final class AwkwardBucket {
                 .contentDisposition("inline")
                 .metadata(Map.of("made-by", "a test"))
                 .tagging("a=b"));
-    record("parts", new SampleBucket(s3, name).putInParts("parts", (5 << 20) + 1, 100));
+    record("parts", new SampleBucket(s3, name).putInParts("parts", 5 << 20, 100));
     record("one part", new SampleBucket(s3, name).putInParts("one part", 100));
+  }
+
+  private void unevenParts() {
+    versioned();
+    record("parts", new SampleBucket(s3, name).putInParts("parts", (5 << 20) + 1, 100));
+  }
+
+  /** Ceph 16 does not tell the sizes of an object's parts. */
+  boolean keepsEtags() {
+    return kind != Kind.CEPH || !name.equals(UNEVEN_PARTS);
   }
 
   private void locks() {
@@ -268,7 +287,7 @@ final class AwkwardBucket {
     GetObjectResponse head = content.response();
     return Arrays.<Object>asList(
             head.lastModified(),
-            head.eTag(),
+            keepsEtags() ? head.eTag() : "",
             head.contentLength(),
             Arrays.hashCode(content.asByteArray()),
             head.contentType(),
@@ -280,7 +299,8 @@ final class AwkwardBucket {
             head.objectLockRetainUntilDate() == null
                 ? null
                 : head.objectLockRetainUntilDate().toEpochMilli(),
-            head.objectLockLegalHoldStatus(),
+            // SeaweedFS reports OFF for a version that has never had a hold.
+            head.objectLockLegalHoldStatus() == ObjectLockLegalHoldStatus.ON,
             kind == Kind.GARAGE || !name.equals("contents")
                 ? List.of()
                 : client

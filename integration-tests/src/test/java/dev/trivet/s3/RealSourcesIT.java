@@ -121,7 +121,11 @@ final class RealSourcesIT {
           continue;
         }
         softly.assertThat(first.code() + again.code()).as("%s%n%s", first, again).isZero();
-        softly.assertThat(first.err()).as(row.name()).doesNotContain("changed during", "the ETags");
+        softly.assertThat(first.err()).as(row.name()).doesNotContain("changed during");
+        softly
+            .assertThat(first.err().contains("the ETags"))
+            .as("%s", first)
+            .isEqualTo(!bucket.keepsEtags());
         softly.assertThat(again.out()).as(row.name()).contains(": 0 copied", " 0 deleted");
         softly
             .assertThat(bucket.copyIn(node.s3, row.name()))

@@ -60,8 +60,13 @@ final class ContentCopy {
     String key = object.version().key();
     ObjectAttributes attributes = object.attributes(report::omit);
     List<Long> originalParts = object.partSizes();
+    boolean isOriginal = !originalParts.isEmpty();
+    List<Long> parts =
+        isOriginal
+            ? originalParts
+            : UsualParts.of(sizeBytes, SourceObject.partCount(object.version()), MAX_PUT_BYTES);
     Manifest stored;
-    if (originalParts.isEmpty() && sizeBytes <= MAX_PUT_BYTES) {
+    if (parts.isEmpty() && sizeBytes <= MAX_PUT_BYTES) {
       step.getPutBuilder().setBucket(bucket).setKey(key).setAttributes(attributes);
       stored = put(step);
     } else {
@@ -72,7 +77,10 @@ final class ContentCopy {
                   .setKey(key)
                   .setAttributes(attributes)
                   .build(),
-              originalParts,
+              parts.isEmpty()
+                  ? ResumableUpload.partSizes(sizeBytes, FileUpload.DEFAULT_PART_BYTES)
+                  : parts,
+              isOriginal,
               step);
     }
     if (!stored.getEtag().equals(etag)) {
@@ -99,14 +107,12 @@ final class ContentCopy {
     }
   }
 
+  /**
+   * @param isOriginal whether the source has stated these sizes, so that they must yield its ETag
+   */
   private Manifest putInParts(
-      CreateUpload request, List<Long> originalParts, TransferStep.Builder step)
+      CreateUpload request, List<Long> sizes, boolean isOriginal, TransferStep.Builder step)
       throws IOException {
-    boolean isOriginal = !originalParts.isEmpty();
-    List<Long> sizes =
-        isOriginal
-            ? originalParts
-            : ResumableUpload.partSizes(sizeBytes, FileUpload.DEFAULT_PART_BYTES);
     TextFormat.Printer text = TextFormat.printer();
     ResumableUpload upload =
         ResumableUpload.open(

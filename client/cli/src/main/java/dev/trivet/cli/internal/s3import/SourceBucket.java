@@ -28,7 +28,7 @@ record SourceBucket(S3Source source, String name, boolean hasVersions, boolean h
         .with("versionId", hasVersions ? version.id().getVersionId() : "");
   }
 
-  /** Lists one key anew, and returns its versions, newest first. */
+  /** Lists one key again, and returns its versions, newest first. */
   List<SourceVersion> versionsOf(String key) throws IOException {
     String replaced = NOT_IN_XML.matcher(key).replaceAll("\ufffd");
     List<SourceVersion> versions = new ArrayList<>();

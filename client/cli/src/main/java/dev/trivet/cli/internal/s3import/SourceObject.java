@@ -175,7 +175,7 @@ final class SourceObject {
     return new SourceAttributes(bucket, bucket.request(version), head, omitted).read();
   }
 
-  private static int partCount(SourceVersion version) {
+  static int partCount(SourceVersion version) {
     Matcher etag = MULTIPART_ETAG.matcher(version.id().getEtag());
     return etag.matches() ? Integer.parseInt(etag.group(1)) : 0;
   }
