@@ -11,13 +11,17 @@ import dev.trivet.swarm.Removal;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.StatusReport;
 import dev.trivet.swarm.Upgrade;
+import dev.trivet.swarm.internal.RepositoryServices.Kind;
 import dev.trivet.swarm.internal.operations.DataMove;
 import dev.trivet.swarm.internal.operations.Maintenance;
+import dev.trivet.swarm.internal.operations.RepositorySetup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -109,7 +113,9 @@ final class LostLogsIT {
     assertThat(report.firewalls().values()).containsExactly("off", "off", "off");
     await().until(() -> !swarm.shell("docker network ls; docker service ls").contains("helper"));
 
-    swarm.on(2, "ln -s /bin/false /usr/local/bin/docker");
+    // Each server has its own changes to this directory.
+    swarm.on(
+        2, "cd /usr/local/bin; [ ! -e docker ] || mv docker docker.real; ln -s /bin/false docker");
     try {
       assertThat(status(false).problems())
           .singleElement()
@@ -118,7 +124,7 @@ final class LostLogsIT {
           .doesNotContain("starting");
       assertThat(status(true).problems()).isEmpty();
     } finally {
-      swarm.on(2, "rm /usr/local/bin/docker");
+      swarm.on(2, "cd /usr/local/bin; rm docker; [ ! -e docker.real ] || mv docker.real docker");
     }
   }
 
@@ -158,6 +164,27 @@ final class LostLogsIT {
 
   @Test
   @Order(4)
+  void aBackupOrStandbyServiceThatFailsIsReportedWithItsLastWordsAndCanBeRemoved()
+      throws Exception {
+    try (StalledLogs logs = stallLogs();
+        Session session = open(logs)) {
+      for (Kind kind : Kind.values()) {
+        String command = kind.name().toLowerCase(Locale.ROOT);
+        RepositorySetup setup = new RepositorySetup(session.internal(), kind);
+
+        assertThatThrownBy(() -> setup.start(List.of(command), Map.of("repo-key-file", "key")))
+            .hasMessageContainingAll("non-zero exit (4)", command + " finds no repository");
+        setup.remove();
+
+        assertThat(swarm.shell("docker service ls; docker secret ls"))
+            .contains("trivet_node-1")
+            .doesNotContain(kind.serviceName());
+      }
+    }
+  }
+
+  @Test
+  @Order(5)
   void aWorkersNodeThatFailsIsReportedWithItsLastWords() throws Exception {
     swarm.shell("docker node demote n3");
     try (StalledLogs logs = stallLogs();
@@ -186,7 +213,7 @@ final class LostLogsIT {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void aRemovalWorksWhileRequestsForLogsHang() throws Exception {
     try (StalledLogs logs = stallLogs();
         Session session = swarm.open(logs.address(), true, false, LostLogsIT::print)) {

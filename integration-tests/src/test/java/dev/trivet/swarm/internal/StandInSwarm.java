@@ -54,6 +54,10 @@ final class StandInSwarm {
         /bin/busybox sleep 1d &
         wait
       fi
+      if [ "$1" = backup ] || [ "$1" = standby ]; then
+        echo "$1 finds no repository"
+        exit 4
+      fi
       echo started >>/var/lib/trivet/log
       trap '/bin/busybox sleep 1; echo stopped >>/var/lib/trivet/log; exit' TERM
       /bin/busybox nc -ll -p 2379 -e /bin/busybox nc 10.69.0.254 %d &
