@@ -20,7 +20,9 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,6 +124,42 @@ final class FairWaitsIT {
 
     assertThat(rounds.get()).as("replacements during a rename").isBetween(1, FEW);
     assertThat(lookUpState(fast).getInode()).isEqualTo(own);
+  }
+
+  @Test
+  void aNameThatKeepsBeingCreatedAndRemovedDoesNotStarveAnOpenThatMayCreateIt() {
+    slow.directory = SharingMount.ROOT;
+    AtomicLong made = new AtomicLong();
+    AtomicBoolean exists = new AtomicBoolean();
+    Thread opener = Thread.currentThread();
+    slow.channel.rejection =
+        _ -> {
+          if (Thread.currentThread() == opener && exists.getAndSet(false)) {
+            onAnotherThread(() -> fast.run(files -> files.unlink(SharingMount.ROOT, name(STATE))));
+          }
+          return null;
+        };
+    slow.channel.beforeMutate =
+        request -> {
+          if (request.getOperationsList().stream().anyMatch(each -> each.hasMakeNode())
+              && rounds.incrementAndGet() < MAX_ROUNDS) {
+            onAnotherThread(
+                () -> {
+                  made.set(put(SharingMount.ROOT, STATE));
+                  fast.close(made.get());
+                });
+            exists.set(true);
+          }
+          return request;
+        };
+
+    long opened = slow.create(STATE, false);
+
+    assertThat(rounds.get()).as("creations during the open").isBetween(2, FEW);
+    assertThat(opened).isEqualTo(made.get());
+    slow.write(opened, 0, bytes(3));
+    assertThat(slow.read(opened)).isEqualTo(bytes(3));
+    assertThat(slow.lookup(STATE)).isNull();
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.content.VolumeSpace;
 import dev.trivet.files.internal.locks.FileLocks;
+import dev.trivet.files.internal.names.CreateRace;
 import dev.trivet.files.internal.names.Namespace;
 import dev.trivet.files.internal.names.ReplacedFiles;
 import dev.trivet.files.internal.session.VolumeSession;
@@ -185,8 +186,9 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public Attributes create(MakeNode node, OpenFlags flags) {
+    CreateRace race = names.createRace(node);
     while (true) {
-      Attributes existing = flags.isExclusive() ? null : lookup(node.getParent(), node.getName());
+      Attributes existing = flags.isExclusive() ? null : race.findExisting();
       if (existing != null) {
         return openExisting(existing, node.getUid(), flags);
       }

@@ -25,7 +25,7 @@ public final class ReplacedNames {
   /** A collision only costs a delegation. */
   private record Key(long parent, int nameHash) {}
 
-  private record Loss(long nanos, boolean isRepeated) {}
+  private record Loss(long nanos, boolean isRepeated, ByteString name, long inode) {}
 
   private final LongSupplier nanoTime;
 
@@ -42,7 +42,13 @@ public final class ReplacedNames {
       if (name.getPreviousInode() != 0) {
         Key key = new Key(name.getParent(), name.getName().hashCode());
         Loss last = losses.get(key);
-        losses.putLast(key, new Loss(nanoTime.getAsLong(), last != null && isRecent(last)));
+        losses.putLast(
+            key,
+            new Loss(
+                nanoTime.getAsLong(),
+                last != null && isRecent(last),
+                name.getName(),
+                name.getPreviousInode()));
       }
     }
     while (losses.size() > MAX_NAMES) {
@@ -54,6 +60,12 @@ public final class ReplacedNames {
   public synchronized boolean contains(long parent, ByteString name) {
     Loss last = losses.get(new Key(parent, name.hashCode()));
     return last != null && last.isRepeated() && isRecent(last);
+  }
+
+  /** The inode that a name has lost last; 0 if none is remembered. */
+  public synchronized long lastInode(long parent, ByteString name) {
+    Loss last = losses.get(new Key(parent, name.hashCode()));
+    return last != null && last.name().equals(name) ? last.inode() : 0;
   }
 
   private boolean isRecent(Loss loss) {

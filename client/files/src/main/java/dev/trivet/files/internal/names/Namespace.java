@@ -58,6 +58,10 @@ public final class Namespace {
         });
   }
 
+  public CreateRace createRace(MakeNode node) {
+    return new CreateRace(this, cache, changes.replacedNames(), node);
+  }
+
   /** Creates a file of any type. An unnamed one is open, and needs an {@link OpenFiles#close}. */
   public Attributes make(MakeNode node) {
     Decision decision = create(node, /* isForWriting= */ node.getUnnamed());
