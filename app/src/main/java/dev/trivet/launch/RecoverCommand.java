@@ -108,6 +108,11 @@ final class RecoverCommand implements Callable<Integer> {
     try (Recovery recovery = prepare(() -> Recovery.prepare(data, revisionBump, this::moved))) {
       describe(
           recovery.report(), output.isJson() || output.isValue() ? output::hint : output::line);
+      if (revisionBump == 0) {
+        output.hint(
+            "warning: without --bump-revision, revisions and lock tokens that only the lost members"
+                + " had stored are issued again");
+      }
       if (!isDryRun) {
         confirm(recovery.report().getMember());
         recovery.commit();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.internal.webhooks.WebhookReceiver;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -54,7 +55,7 @@ final class RisingNumbersTest {
     try (InProcessNode standby = new InProcessNode(directory.resolve("standby"))) {
       standby.run(0, "standby follow --once" + repo);
       standby.run(2, "standby promote --bump-revision -1");
-      standby.run(0, "standby promote" + BUMP);
+      assertThat(standby.run(0, "standby promote" + BUMP)).doesNotContain("warning");
       standby.run(0, "standby promote" + BUMP);
 
       assertAbove(write(standby), lostEvent);
@@ -79,6 +80,24 @@ final class RisingNumbersTest {
 
       assertAbove(write(node), first);
       assertRevisionWasRaisedOnce(node);
+    }
+  }
+
+  @Test
+  void aCommandThatKeepsTheRevisionSaysThatTokensAreIssuedAgain() throws IOException {
+    for (String command :
+        List.of(
+            "backup restore" + repo,
+            "snapshot restore " + directory.resolve("keys"),
+            "standby promote")) {
+      try (InProcessNode node = new InProcessNode(Files.createTempDirectory(directory, "kept"))) {
+        if (command.startsWith("standby")) {
+          node.run(0, "standby follow --once" + repo);
+        }
+
+        assertThat(node.run(0, command)).contains("--bump-revision", "are issued again");
+        assertThat(nextRevision(node)).isLessThan(lostToken);
+      }
     }
   }
 

@@ -101,6 +101,7 @@ public final class SnapshotCommand {
           output,
           "restored",
           client.snapshots().restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
+      bump.warnIfAbsent(output);
       return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file, e);

@@ -95,6 +95,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
         return 0;
       }
       output.show(() -> report, () -> List.of(report.getBackupId()), () -> print(report, target));
+      if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
+        bump.warnIfAbsent(output);
+      }
       if (report.getUnusableAccessKeys() > 0) {
         output.hint(
             "%d S3 access keys do not work until the nodes have the secret file of the old cluster"

@@ -75,6 +75,9 @@ public final class StandbyCommand {
           () -> status,
           () -> List.of(status.getBackupId()),
           () -> describe(status).forEach(output::line));
+      if (phase != Phase.PROMOTED) {
+        bump.warnIfAbsent(output);
+      }
       return 0;
     }
   }
