@@ -5,6 +5,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.placement.Room;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -55,6 +56,11 @@ public final class Cleaner {
 
   private Instant rewritingPausedUntil = Instant.MIN;
 
+  /** The consecutive steps of rewriting that failed, and the cause of the last. */
+  private int rewritingFailures;
+
+  private @Nullable ErrorCode rewritingFailure;
+
   /** What rewriting has copied since it last waited for the sweeper. */
   private long rewrittenBytes;
 
@@ -100,6 +106,8 @@ public final class Cleaner {
       running = null;
       rescue.abandon();
       eraser.abandon();
+      schedule.forgetFailures();
+      rewritingFailures = 0;
       return false;
     }
     isTurnOfRewriting = !isTurnOfRewriting;
@@ -121,10 +129,15 @@ public final class Cleaner {
     long movedBefore = copier.movedBytes();
     try {
       // A rescue frees nothing while the lost data is still referenced.
-      return (!isShortOfSpace && rescue.step(now))
-          || (level >= FeatureLevel.VERSION_0_5
-              && eraser.step(now, isShortOfSpace ? Mode.SHORT_OF_SPACE : Mode.AT_REST));
+      boolean hasWork =
+          (!isShortOfSpace && rescue.step(now))
+              || (level >= FeatureLevel.VERSION_0_5
+                  && eraser.step(now, isShortOfSpace ? Mode.SHORT_OF_SPACE : Mode.AT_REST));
+      rewritingFailures = 0;
+      return hasWork;
     } catch (TrivetException e) {
+      rewritingFailures++;
+      rewritingFailure = e.code();
       noteFailure(e);
       rewritingPausedUntil = clock.instant().plus(policy.retryDelay());
       throw e;
@@ -163,7 +176,7 @@ public final class Cleaner {
       result = current.pass().step();
     } catch (TrivetException e) {
       noteFailure(e);
-      schedule.failed(current.job(), clock.instant());
+      schedule.failed(current.job(), e.code(), clock.instant());
       throw e;
     }
     if (result == null) {
@@ -172,6 +185,20 @@ public final class Cleaner {
       endPass(current.job(), result);
     }
     return true;
+  }
+
+  /**
+   * Reports work that is put off although it has been retried. Steps go on with other volumes
+   * meanwhile, so their success says nothing about it.
+   *
+   * @throws TrivetException with the code of the last attempt's failure
+   */
+  @Internal
+  public void requireNothingStuck() {
+    ErrorCode cause = rewritingFailures > 1 ? rewritingFailure : schedule.lastingFailure();
+    if (cause != null) {
+      throw cause.exception("the cleaner keeps putting off a volume or bucket");
+    }
   }
 
   /** Whether the current pass is on a disk that is nearly full, and so should not be slowed. */

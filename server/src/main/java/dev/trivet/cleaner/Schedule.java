@@ -1,5 +1,6 @@
 package dev.trivet.cleaner;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.Trash;
@@ -63,6 +64,11 @@ final class Schedule {
     Instant retryAt;
     boolean isOverBudget;
 
+    /** The consecutive passes that failed or skipped data, and the cause of the last. */
+    int failures;
+
+    @Nullable ErrorCode failure;
+
     History(long changedBytes, Instant now) {
       this.changedBytes = changedBytes;
       this.changedAt = now;
@@ -103,8 +109,11 @@ final class Schedule {
     history.passDelay = policy.delayPerSlice().multipliedBy(result.slicesRead());
     history.isOverBudget = result.isOverBudget();
     if (result.hasSkipped()) {
-      failed(job, now);
-    } else if (!result.isOverBudget()) {
+      failed(job, ErrorCode.EXTENT_UNAVAILABLE, now);
+      return;
+    }
+    history.failures = 0;
+    if (!result.isOverBudget()) {
       history.cleanedBytes = job.volume().getChangedBytes();
       history.cleanedMode = job.mode();
       // New writes could bring back the totals from before a copy, so one more pass follows it.
@@ -112,8 +121,24 @@ final class Schedule {
     }
   }
 
-  void failed(Job job, Instant now) {
-    historyOf(job.volume(), now).retryAt = now.plus(policy.retryDelay());
+  void failed(Job job, ErrorCode cause, Instant now) {
+    History history = historyOf(job.volume(), now);
+    history.retryAt = now.plus(policy.retryDelay());
+    history.failures++;
+    history.failure = cause;
+  }
+
+  /** Why some volume is put off although it has been retried; null if none is. */
+  @Nullable ErrorCode lastingFailure() {
+    return histories.values().stream()
+        .filter(history -> history.failures > 1)
+        .findAny()
+        .map(history -> history.failure)
+        .orElse(null);
+  }
+
+  void forgetFailures() {
+    histories.values().forEach(history -> history.failures = 0);
   }
 
   private @Nullable Job takeDue(Rows rows, Instant now, boolean isShortOfSpace) {
@@ -155,6 +180,9 @@ final class Schedule {
           mode != Mode.BUSY
               || totals.deadBytes() > totals.liveBytes() + MIN_CHANGE_BYTES
               || totals.inlineBytes() >= policy.busy().inlineBytes();
+    }
+    if (!hasWork) {
+      history.failures = 0;
     }
     Duration delay =
         history.passDelay.multipliedBy(isUrgent || isShortOfSpace ? 1 : SMALL_CHANGE_DELAYS);

@@ -25,6 +25,9 @@ final class CleanerDuty implements AutoCloseable {
   private static final Duration POLL = Duration.ofSeconds(2);
   private static final int REST_PER_WORK = 3;
 
+  /** How often a cleaner that never runs out of work reports what it keeps putting off. */
+  private static final Duration CHECK_PERIOD = Duration.ofMinutes(1);
+
   /** A step that waited for an election or a stalled disk is no reason for a long rest. */
   private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -60,9 +63,11 @@ final class CleanerDuty implements AutoCloseable {
 
   /**
    * Works until nothing is due, so that a pass which always fails midway never counts as a success.
+   * Nor does the wait for the next retry of such a pass.
    */
   private void work() throws InterruptedException {
     long began = System.nanoTime();
+    long checkAt = began + CHECK_PERIOD.toNanos();
     long restedNanos = 0;
     while (step()) {
       progress.note();
@@ -76,7 +81,12 @@ final class CleanerDuty implements AutoCloseable {
             Math.clamp(restedNanos + System.nanoTime() - ended - restNanos, 0, MAX_REST_NANOS);
       }
       began = System.nanoTime();
+      if (began - checkAt >= 0) {
+        cleaner.requireNothingStuck();
+        checkAt = began + CHECK_PERIOD.toNanos();
+      }
     }
+    cleaner.requireNothingStuck();
   }
 
   private boolean step() throws InterruptedException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
@@ -149,6 +150,40 @@ final class CleanerTest {
     volume.extents.unreadable.clear();
     runUntilIdle();
     assertThat(volume.extents.totalBytes()).isEqualTo(20 * PAGE);
+  }
+
+  @Test
+  void aVolumeThatIsPutOffAgainAndAgainIsReportedUntilItIsCleaned() {
+    writeHotPartAndTail(volume, 5, 15);
+    volume.extents.unreadable.add(SliceCopier.extentOf(volume.slices(file).get(16)));
+
+    runUntilIdle();
+    assertThatThrownBy(cleaner::requireNothingStuck).hasMessageContaining("keeps putting off");
+
+    volume.extents.unreadable.clear();
+    runUntilIdle();
+    cleaner.requireNothingStuck();
+  }
+
+  @Test
+  void failingCommandsAreReportedFromTheFirstRetryOnAndOnlyByTheLeader() {
+    writeHotPartAndTail(volume, 5, 15);
+    volume.proposals =
+        _ -> {
+          throw ErrorCode.NO_LEADER.exception();
+        };
+
+    assertThatThrownBy(this::runUntilIdle).isInstanceOf(TrivetException.class);
+    cleaner.requireNothingStuck();
+    assertThatThrownBy(this::runUntilIdle).isInstanceOf(TrivetException.class);
+    assertThat(cleaner.step()).isFalse();
+    assertThatThrownBy(cleaner::requireNothingStuck)
+        .isInstanceOfSatisfying(
+            TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_LEADER));
+
+    volume.isLeader = false;
+    assertThat(cleaner.step()).isFalse();
+    cleaner.requireNothingStuck();
   }
 
   @Test
