@@ -8,7 +8,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Erasures;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.DeletedData;
-import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.Sweep;
 import dev.trivet.state.volumes.internal.index.SpaceIndex;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -63,7 +63,7 @@ final class Eraser {
 
   /** Returns false if nothing is left to do. */
   boolean step(Instant now, Mode mode) {
-    maybeStart(now);
+    maybeStart(now, mode);
     RewriteRound current = round;
     if (current != null && !current.step(mode)) {
       end(current, now);
@@ -75,13 +75,13 @@ final class Eraser {
     round = null;
   }
 
-  private void maybeStart(Instant now) {
+  private void maybeStart(Instant now, Mode mode) {
     try (ReadView view = store.view()) {
       ErasureRecord last = Erasures.last(view);
       // The slices of deleted files must be gone, or their extents would not be known yet.
       if (Erasures.isRewriting(last)
           && (round == null || request != last.getNumber())
-          && !VolumeQueries.hasSweepBacklog(view)) {
+          && !Sweep.hasBacklog(view, /* pausesClones= */ mode == Mode.SHORT_OF_SPACE)) {
         request = last.getNumber();
         finishedRounds = 0;
         counts.clear().setNumber(request).setRequestedMillis(last.getRequestedMillis());
@@ -132,7 +132,7 @@ final class Eraser {
     if (request == 0) {
       regularAt = now.plus(ended.hasMetOutage() ? SHORT_INTERVAL : INTERVAL);
       if (hasMetRecent) {
-        // Without entries, the log's time would stand still and the data would never be due.
+        // Without entries, the log's time would not advance, and the data would never be due.
         copier.recordErasure(ErasureCommand.newBuilder());
       }
       return;

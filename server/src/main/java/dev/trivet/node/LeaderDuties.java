@@ -24,6 +24,7 @@ import dev.trivet.state.keys.KeyQueries;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.ObjectCommands;
+import dev.trivet.state.volumes.Sweep;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.internal.index.IndexBackfill;
 import dev.trivet.store.Cursor;
@@ -37,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,6 +74,12 @@ final class LeaderDuties implements AutoCloseable {
    */
   private static final long GARBAGE_KEPT_MILLIS = ObjectCommands.MAX_UPLOAD_AGE_MILLIS;
 
+  /**
+   * A standby receives rows down to the hard limit, and cannot be promoted or free any space before
+   * it has merged them. So the merge may also use the margin between that limit and the reserve.
+   */
+  private static final long MERGE_MARGIN_BYTES = 64L << 20;
+
   private static final long PROPOSAL_WAIT_SECONDS = 10;
 
   private final CommandLog log;
@@ -85,8 +93,11 @@ final class LeaderDuties implements AutoCloseable {
           Duty.named("session-expiry", Schedule.timeCritical(ROUND)).running(this::expire),
           Duty.named("object-lifecycle", Schedule.every(ROUND)).running(this::maintainObjects));
 
-  /** Measured by the duty that may wait for other members, and only during a backfill. */
-  private volatile boolean hasRoomForBackfill;
+  /**
+   * The fullest member's space; null on a follower and while no work depends on it. It is measured
+   * by the duty that may wait for other members.
+   */
+  private volatile @Nullable Room room;
 
   LeaderDuties(
       CommandLog log, Store store, SteadyClock clock, String self, Supplier<Room> fullestRoom) {
@@ -95,6 +106,10 @@ final class LeaderDuties implements AutoCloseable {
     this.store = store;
     this.clock = clock;
     this.self = self;
+  }
+
+  List<Duty> all() {
+    return duties;
   }
 
   void start(DutyRunner runner) {
@@ -145,23 +160,49 @@ final class LeaderDuties implements AutoCloseable {
   private ExpireDue.Builder expiry() {
     try (ReadView view = store.view()) {
       boolean pausesBackfill =
-          !hasRoomForBackfill
-              && IndexBackfill.hasBacklog(view)
-              && FeatureLevel.in(view) >= FeatureLevel.VERSION_0_5;
-      return ExpireDue.newBuilder().setLimit(EXPIRE_LIMIT).setPausesBackfill(pausesBackfill);
+          mayPause(view) && !hasRoomForBackfill() && IndexBackfill.hasBacklog(view);
+      return ExpireDue.newBuilder()
+          .setLimit(EXPIRE_LIMIT)
+          .setPausesBackfill(pausesBackfill)
+          .setPausesClones(pausesClones(view))
+          .setPausesMerge(pausesMerge(view));
     }
   }
 
-  private boolean isBackfilling() {
+  private static boolean mayPause(ReadView view) {
+    return FeatureLevel.in(view) >= FeatureLevel.VERSION_0_5;
+  }
+
+  private boolean hasRoomForBackfill() {
+    Room fullest = room;
+    return fullest != null && !fullest.isNearlyFull();
+  }
+
+  /** An unfilled clone is usable, because it reads the rows of its origin. */
+  private boolean pausesClones(ReadView view) {
+    Room fullest = room;
+    return fullest != null && fullest.isNearlyFull() && mayPause(view);
+  }
+
+  private boolean pausesMerge(ReadView view) {
+    Room fullest = room;
+    return fullest != null
+        && fullest.aboveHardLimit() < -MERGE_MARGIN_BYTES
+        && mayPause(view)
+        && StandbyState.isMerging(view);
+  }
+
+  private boolean mayNeedRoom() {
     try (ReadView view = store.view()) {
-      return IndexBackfill.hasBacklog(view);
+      return IndexBackfill.hasBacklog(view)
+          || VolumeQueries.hasSweepBacklog(view)
+          || StandbyWork.hasBacklog(view);
     }
   }
 
   private void maintainObjects() throws InterruptedException, ExecutionException, TimeoutException {
     Leadership leadership = log.leadership();
-    hasRoomForBackfill =
-        leadership.isSelf() && isBackfilling() && !fullestRoom.get().isNearlyFull();
+    room = leadership.isSelf() && mayNeedRoom() ? fullestRoom.get() : null;
     if (!leadership.isSelf()) {
       return;
     }
@@ -198,10 +239,10 @@ final class LeaderDuties implements AutoCloseable {
 
   private boolean hasBacklog(ReadView view) {
     boolean hasDeletions =
-        KeyQueries.hasCompactionBacklog(view) || VolumeQueries.hasSweepBacklog(view);
+        KeyQueries.hasCompactionBacklog(view) || Sweep.hasBacklog(view, pausesClones(view));
     return (hasDeletions && !StandbyState.isActive(view))
-        || StandbyWork.hasBacklog(view)
-        || (hasRoomForBackfill && IndexBackfill.hasBacklog(view));
+        || (StandbyWork.hasBacklog(view) && !pausesMerge(view))
+        || (hasRoomForBackfill() && IndexBackfill.hasBacklog(view));
   }
 
   private void propose(Command command)

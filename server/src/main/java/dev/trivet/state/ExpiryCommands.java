@@ -62,11 +62,13 @@ final class ExpiryCommands {
       BackupRuns.expire(context);
       RestoreCleanup.step(context);
     }
-    StandbyWork.step(context, command.getLimit());
+    if (!command.getPausesMerge() || !StandbyState.isMerging(context.rows())) {
+      StandbyWork.step(context, command.getLimit());
+    }
     // A standby's rows stay those of its backup, unfinished work included.
     if (!StandbyState.isActive(context.rows())) {
       Compaction.step(context);
-      Sweep.step(context, command.getLimit());
+      Sweep.step(context, command.getLimit(), command.getPausesClones());
     }
     return done();
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
+import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.proto.log.UpdateVolume;
@@ -103,6 +104,22 @@ final class StandbyRulesTest {
     assertThat(standby.send(promote).getStatus().getPhase()).isEqualTo(Phase.PROMOTED);
     assertThat(standby.accept(open("v", 1)).getSession().getIsReadOnly()).isFalse();
     assertThat(standby.accept(createVolume("new")).getVolume().getId()).isEqualTo(2);
+  }
+
+  @Test
+  void aPausedMergeChangesNothingAndContinuesLater() {
+    source.accept(createVolume("v"));
+    source.read(standby::begin).forEach(standby::send);
+    Command.Builder paused =
+        Command.newBuilder()
+            .setExpireDue(ExpireDue.newBuilder().setLimit(1000).setPausesMerge(true));
+
+    standby.accept(paused);
+    standby.accept(paused);
+
+    assertThat(standby.status().getPhase()).isEqualTo(Phase.MERGING);
+    standby.work(1000);
+    assertThat(standby.status().getPhase()).isEqualTo(Phase.RELEASING);
   }
 
   @Test

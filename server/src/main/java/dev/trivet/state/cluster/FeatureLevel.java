@@ -7,6 +7,7 @@ import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
+import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RaiseFeatureLevel;
@@ -116,7 +117,7 @@ public final class FeatureLevel {
       case RESTORE_STEP -> EXTENDED_STORAGE;
       case STANDBY -> LARGE_DATA;
       case ERASURE -> VERSION_0_5;
-      case EXPIRE_DUE -> command.getExpireDue().getPausesBackfill() ? VERSION_0_5 : 0;
+      case EXPIRE_DUE -> pausesWork(command.getExpireDue()) ? VERSION_0_5 : 0;
       case OBJECT ->
           command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;
@@ -144,6 +145,10 @@ public final class FeatureLevel {
       case JOURNAL -> REPLICATED_JOURNAL;
       default -> 0;
     };
+  }
+
+  private static boolean pausesWork(ExpireDue command) {
+    return command.getPausesBackfill() || command.getPausesClones() || command.getPausesMerge();
   }
 
   private static boolean concernsStallsOrLockQueue(MountUpdate update) {

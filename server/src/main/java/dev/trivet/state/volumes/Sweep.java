@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.SessionRecord;
@@ -58,11 +59,13 @@ public final class Sweep {
   private static final byte[] FIRST_JOB = {};
 
   private final EntryContext context;
+  private final boolean pausesClones;
   private int rowsLeft;
   private long bytesLeft = MAX_STEP_BYTES;
 
-  private Sweep(EntryContext context, int rows) {
+  private Sweep(EntryContext context, int rows, boolean pausesClones) {
     this.context = context;
+    this.pausesClones = pausesClones;
     this.rowsLeft = rows;
   }
 
@@ -141,8 +144,44 @@ public final class Sweep {
    * @param limit rows to remove or to look at, at most 4,096
    */
   public static void step(EntryContext context, int limit) {
+    step(context, limit, /* pausesClones= */ false);
+  }
+
+  /** The same. A paused clone is not filled, so its other jobs wait too. */
+  @Internal
+  public static void step(EntryContext context, int limit, boolean pausesClones) {
     int rows = Math.clamp(Integer.toUnsignedLong(limit), 0, MAX_STEP_ROWS);
-    new Sweep(context, rows).run();
+    new Sweep(context, rows, pausesClones).run();
+  }
+
+  /** Whether a step would find a job. */
+  @Internal
+  public static boolean hasBacklog(Rows rows, boolean pausesClones) {
+    return firstJob(rows, FIRST_JOB, pausesClones) != null;
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or shared.
+  private record Job(byte[] row, byte[] position) {}
+
+  /** Null if there is none from this key on. The limit on volumes bounds the search. */
+  private static @Nullable Job firstJob(Rows rows, byte[] from, boolean pausesClones) {
+    byte[] next = from;
+    while (true) {
+      Job job;
+      try (Cursor cursor = rows.scan(Table.SWEEP, next, null)) {
+        if (!cursor.next()) {
+          return null;
+        }
+        job = new Job(cursor.key(), cursor.value());
+      }
+      long volume = VolumeRows.number(job.row());
+      if (!pausesClones
+          || job.row()[Long.BYTES] != FILL_CLONE
+          || VolumeQueries.volume(rows, volume) == null) {
+        return job;
+      }
+      next = VolumeRows.number(volume + 1);
+    }
   }
 
   private static void mark(EntryContext context, long volume, byte kind, long number) {
@@ -222,20 +261,15 @@ public final class Sweep {
 
   /** Returns the job's row; null if there is none from this key on. */
   private byte @Nullable [] workOnFirstJob(byte[] from) {
-    byte[] row;
-    byte[] position;
-    try (Cursor cursor = context.rows().scan(Table.SWEEP, from, null)) {
-      if (!cursor.next()) {
-        return null;
-      }
-      row = cursor.key();
-      position = cursor.value();
+    Job job = firstJob(context.rows(), from, pausesClones);
+    if (job == null) {
+      return null;
     }
-    if (isDone(row, position)) {
-      context.rows().delete(Table.SWEEP, row);
+    if (isDone(job.row(), job.position())) {
+      context.rows().delete(Table.SWEEP, job.row());
       rowsLeft--;
     }
-    return row;
+    return job.row();
   }
 
   private boolean isDone(byte[] row, byte[] position) {

@@ -91,7 +91,8 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
             LockSupport.parkNanos(POLL.toNanos());
           }
           throw ErrorCode.RESTORING.exception(
-              "the standby is still applying a backup that it has received; promote it afterwards");
+              "the standby is still applying a backup that it has received; promote it afterwards"
+                  + (space.isAtHardLimit() ? ". That pauses while a member's disk is full" : ""));
         });
   }
 

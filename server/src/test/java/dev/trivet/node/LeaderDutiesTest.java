@@ -1,0 +1,138 @@
+package dev.trivet.node;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.api.QuietLog;
+import dev.trivet.duties.Duty;
+import dev.trivet.extents.placement.Room;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.CreateVolume;
+import dev.trivet.proto.log.DeleteVolume;
+import dev.trivet.proto.log.Outcome;
+import dev.trivet.replicate.Committed;
+import dev.trivet.replicate.Leadership;
+import dev.trivet.replicate.SteadyClock;
+import dev.trivet.state.StateMachine;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.store.LogPosition;
+import dev.trivet.store.MemoryDisk;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The leader's background work on a real state machine, while a member's disk fills up. */
+final class LeaderDutiesTest {
+  private static final Room PLENTY = new Room(1L << 40, 1L << 30, 2L << 30);
+  private static final Room NEARLY_FULL = new Room(1L << 40, 60 << 20, 188 << 20);
+
+  private final Store store = new MemoryDisk().open();
+  private final StateMachine machine = new StateMachine(store, _ -> true);
+  private Room fullest = PLENTY;
+  private long index;
+
+  private final LeaderDuties duties =
+      new LeaderDuties(
+          new QuietLog() {
+            @Override
+            public CompletableFuture<Committed> propose(Command command) {
+              return CompletableFuture.completedFuture(new Committed(0, apply(command)));
+            }
+
+            @Override
+            public Leadership leadership() {
+              return new Leadership(1, null, true);
+            }
+          },
+          store,
+          new SteadyClock(),
+          "n1",
+          () -> fullest);
+
+  LeaderDutiesTest() throws Exception {
+    var _ = apply(FeatureLevel.raiseTo(FeatureLevel.HIGHEST));
+    work();
+    create("origin", "");
+  }
+
+  @Test
+  void aCloneIsFilledOnlyWhileTheFullestMemberHasRoom() throws Exception {
+    fullest = NEARLY_FULL;
+    create("clone", "origin");
+    long entries = index;
+
+    work();
+    assertThat(isFilled("clone")).isFalse();
+    assertThat(index).as("entries while all work is paused").isEqualTo(entries);
+
+    fullest = PLENTY;
+    work();
+    assertThat(isFilled("clone")).isTrue();
+  }
+
+  @Test
+  void aPausedCloneHoldsUpNoDeletionNotEvenItsOwn() throws Exception {
+    fullest = NEARLY_FULL;
+    create("clone", "origin");
+    create("other", "");
+
+    purge("other");
+    work();
+    assertThat(isFilled("clone")).isFalse();
+    try (ReadView view = store.view()) {
+      assertThat(Sweep.hasBacklog(view, /* pausesClones= */ true)).isFalse();
+    }
+
+    purge("clone");
+    work();
+    try (ReadView view = store.view()) {
+      assertThat(VolumeQueries.hasSweepBacklog(view)).isFalse();
+    }
+  }
+
+  private void work() throws Exception {
+    for (int round = 0; round < 5; round++) {
+      // The second duty measures the space.
+      for (Duty duty : duties.all().reversed()) {
+        var _ = duty.step();
+      }
+    }
+  }
+
+  private boolean isFilled(String name) {
+    try (ReadView view = store.view()) {
+      return requireNonNull(VolumeQueries.volume(view, name)).getSnapshots().getOriginVolumeId()
+          == 0;
+    }
+  }
+
+  private void create(String name, String from) {
+    var _ =
+        apply(
+            Command.newBuilder()
+                .setCreateVolume(CreateVolume.newBuilder().setName(name).setFrom(from))
+                .build());
+  }
+
+  private void purge(String name) {
+    var _ =
+        apply(
+            Command.newBuilder()
+                .setDeleteVolume(DeleteVolume.newBuilder().setName(name).setPurge(true))
+                .build());
+  }
+
+  private Outcome apply(Command command) {
+    Outcome outcome =
+        machine
+            .apply(new LogPosition(1, ++index), System.currentTimeMillis(), List.of(command))
+            .outcomes()
+            .getFirst();
+    assertThat(outcome.getRefusal().getMessage()).isEmpty();
+    return outcome;
+  }
+}
