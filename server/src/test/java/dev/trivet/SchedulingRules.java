@@ -66,6 +66,7 @@ final class SchedulingRules {
           "ProposeStream",
           "ProtocolDetector",
           "RaftPort",
+          "Reclaimer",
           "RootPasswordReset",
           "ScrubPass",
           "Scrubber",

@@ -17,6 +17,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +58,8 @@ final class SharedExtentsIT {
       var _ = node.run("cluster erase-deleted");
 
       assertThat(saved).contains(text(5, SIZE), text(100, 200_000)).doesNotContain(deleted);
-      assertThat(contentOf(node.extents())).doesNotContain(deleted);
+      assertThat(contentOf(TestCluster.files(directory.resolve("source/n1"))))
+          .doesNotContain(deleted);
       for (String bucket : List.of("photos", "again")) {
         assertBlobs(node, bucket, Set.of(3, 4));
       }
@@ -190,7 +192,11 @@ final class SharedExtentsIT {
   private static String contentOf(List<Path> files) throws IOException {
     StringBuilder content = new StringBuilder();
     for (Path file : files) {
-      content.append(Files.readString(file, ISO_8859_1));
+      try {
+        content.append(Files.readString(file, ISO_8859_1));
+      } catch (NoSuchFileException _) {
+        // The node has removed it meanwhile.
+      }
     }
     return content.toString();
   }

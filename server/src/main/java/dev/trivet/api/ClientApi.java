@@ -339,7 +339,8 @@ public final class ClientApi implements AutoCloseable {
                 new PortableKeys(secretKeys)),
             new StandbyService(
                 patient, floors.store(), space, new PortableKeys(secretKeys), floors.wallClock()),
-            new ErasureService(patient, floors.store(), floors.extents()),
+            new ErasureService(
+                patient, floors.store(), floors.extents(), floors.membership(), reports),
             new SettingsService(patient, floors.membership(), floors.store(), reports),
             new StorageAccessService(patient, floors.store(), authInterceptor),
             new AccessKeysService(patient, floors.store(), secretKeys, authInterceptor),

@@ -45,7 +45,7 @@ public final class DutyRunner {
    * Creates a runner on other clocks.
    *
    * @param nanos a monotonic clock, for all decisions
-   * @param wall only for display
+   * @param wall for display, and for work that is due on a date
    * @param beforeStep runs as the first part of each step, so that a test can inject a fault
    */
   public DutyRunner(
@@ -64,6 +64,11 @@ public final class DutyRunner {
    */
   public static DutyRunner standalone() {
     return new DutyRunner(Failures::escalateError);
+  }
+
+  /** The time on the wall clock. */
+  public long wallMillis() {
+    return clock.wallMillis();
   }
 
   /** Starts a duty, which must not have been started before, and returns it. */

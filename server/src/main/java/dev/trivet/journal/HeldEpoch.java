@@ -142,7 +142,8 @@ final class HeldEpoch {
     leaveSegment();
   }
 
-  private void leaveSegment() {
+  /** The next record begins another segment. */
+  void leaveSegment() {
     if (segment != NO_SEGMENT) {
       pool.release(segment);
       segment = NO_SEGMENT;

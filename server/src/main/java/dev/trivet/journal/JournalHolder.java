@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalPosition;
 import dev.trivet.proto.journal.JournalRecord;
@@ -189,6 +190,32 @@ public final class JournalHolder {
         epoch.discard(journal.getApplied());
       }
     }
+  }
+
+  /** Has {@link #wipe} overwrite all records that exist now, once they are applied. */
+  @Internal
+  public void beginWipe() {
+    pool.markAllStale();
+    for (HeldEpoch epoch : epochs.values()) {
+      synchronized (epoch) {
+        epoch.leaveSegment();
+      }
+    }
+  }
+
+  /** Returns whether no record from before {@link #beginWipe} is left. */
+  @Internal
+  public boolean wipe() throws IOException {
+    int count = segments.manifest().getCount();
+    if (!isStarted) {
+      // It is not known yet which segments are in use.
+      return count == 0;
+    }
+    boolean isWiped = true;
+    for (int segment = 0; segment < count; segment++) {
+      isWiped &= pool.wipeUnlessUsed(segment);
+    }
+    return isWiped;
   }
 
   /** How many appends were acknowledged since the start. */

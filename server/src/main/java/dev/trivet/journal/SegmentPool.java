@@ -5,6 +5,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.journals.internal.JournalInvariant;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
@@ -19,6 +20,9 @@ final class SegmentPool {
   /** Segments in which a write has failed. They are tried again once no other can be had. */
   @GuardedBy("this") private final BitSet failed = new BitSet();
 
+  /** Segments that may hold deleted data. Each is wiped before its next use at the latest. */
+  @GuardedBy("this") private final BitSet stale = new BitSet();
+
   SegmentPool(Segments segments) {
     this.segments = segments;
   }
@@ -30,7 +34,9 @@ final class SegmentPool {
     }
     int count = segments.manifest().getCount();
     for (int segment = 0; segment < count; segment++) {
-      if (!failed.get(segment) && uses.compareAndSet(segment, 0, 1)) {
+      if (!failed.get(segment) && uses.get(segment) == 0) {
+        wipeUnlessUsed(segment);
+        retain(segment);
         return segment;
       }
     }
@@ -44,6 +50,29 @@ final class SegmentPool {
     int segment = segments.add();
     retain(segment);
     return segment;
+  }
+
+  synchronized void markAllStale() {
+    stale.set(0, segments.manifest().getCount());
+  }
+
+  /** Overwrites a stale segment with zeros. Returns false if it stays stale, because it is used. */
+  synchronized boolean wipeUnlessUsed(int segment) throws IOException {
+    if (stale.get(segment) && uses.get(segment) == 0) {
+      // Larger writes would get larger pages in the kernel's cache, which are written back whole.
+      ByteBuffer zeros = ByteBuffer.allocate(RecordFormat.BLOCK_BYTES);
+      try {
+        for (int offset = 0; offset < Segments.SEGMENT_BYTES; offset += zeros.capacity()) {
+          segments.write(segment, offset, zeros.clear());
+        }
+        segments.sync(segment);
+      } catch (IOException e) {
+        failed.set(segment);
+        throw e;
+      }
+      stale.clear(segment);
+    }
+    return !stale.get(segment);
   }
 
   synchronized void markFailed(int segment) {

@@ -116,6 +116,19 @@ public final class JournalDuties implements AutoCloseable {
     }
   }
 
+  /** See {@link JournalHolder#beginWipe}. */
+  void beginWipe() throws IOException {
+    if (segments.manifest().getCount() > 0) {
+      service.catchUp();
+    }
+    holder.beginWipe();
+  }
+
+  /** See {@link JournalHolder#wipe}. */
+  boolean wipe() throws IOException {
+    return holder.wipe();
+  }
+
   void addMetrics(MetricsPage page) {
     page.counter(
         "trivet_journal_appends_total",

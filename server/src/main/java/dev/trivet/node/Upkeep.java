@@ -71,6 +71,17 @@ final class Upkeep {
         node.own(new AutoCompaction(replica, store, options.keyRetention()));
     below.report().add(compaction::addTo);
     compaction.start(runner);
+    PurgeDuty purge =
+        node.own(
+            new PurgeDuty(
+                replica,
+                store,
+                below.data().journals(),
+                storage.disk(),
+                node.self().id(),
+                runner::wallMillis));
+    below.report().add(purge::addTo);
+    purge.start(runner);
   }
 
   private void startForMembers() {

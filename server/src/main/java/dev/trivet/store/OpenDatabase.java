@@ -346,6 +346,11 @@ final class OpenDatabase implements OpenTables {
   }
 
   @Override
+  public Store.Purge purgeContent(long spareBytes) {
+    return reclaimer.purgeContent(spareBytes);
+  }
+
+  @Override
   public void stopReclaiming() {
     reclaimer.stop();
   }

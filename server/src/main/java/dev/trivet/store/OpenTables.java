@@ -36,6 +36,11 @@ interface OpenTables extends AutoCloseable {
    */
   void reclaim(long spareBytes);
 
+  /** See {@link Store#purgeContent}. Tables without files have nothing to do. */
+  default Store.Purge purgeContent(long spareBytes) {
+    return Store.Purge.DONE;
+  }
+
   /** Cancels a running {@link #reclaim} and all later ones, before the tables are closed. */
   void stopReclaiming();
 

@@ -2,11 +2,16 @@ package dev.trivet.store;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
@@ -21,6 +26,12 @@ import org.slf4j.LoggerFactory;
  */
 final class Reclaimer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
+
+  private static final Duration VIEW_WAIT = Duration.ofMinutes(1);
+  private static final Duration VIEW_POLL = Duration.ofMillis(50);
+
+  /** RocksDB's default: a compaction moves the values of the oldest quarter of the blob files. */
+  private static final double USUAL_BLOB_SHARE = 0.25;
 
   private final RocksDB database;
   private final ColumnFamilies families;
@@ -66,6 +77,58 @@ final class Reclaimer implements AutoCloseable {
         throw new StoreException("giving space back failed", e);
       }
     }
+  }
+
+  /** See {@link Store#purgeContent}. */
+  Store.Purge purgeContent(long spareBytes) {
+    try {
+      if (!awaitOlderViews()) {
+        return Store.Purge.POSTPONED;
+      }
+      List<ColumnFamilyHandle> chosen = new ArrayList<>();
+      long spare = spareBytes;
+      for (Map.Entry<Table, ColumnFamilyHandle> table : families.existing().entrySet()) {
+        if (table.getKey().hasLargeValues() || table.getKey() == Table.STANDBY) {
+          chosen.add(table.getValue());
+          spare -= needed(table.getKey(), table.getValue(), spare);
+          if (spare < 0) {
+            return Store.Purge.NO_ROOM;
+          }
+        }
+      }
+      for (ColumnFamilyHandle family : chosen) {
+        setBlobShare(family, 1);
+        try {
+          database.compactRange(family, null, null, options);
+        } finally {
+          setBlobShare(family, USUAL_BLOB_SHARE);
+        }
+      }
+    } catch (RocksDBException e) {
+      if (!options.canceled()) {
+        throw new StoreException("purging deleted content failed", e);
+      }
+    }
+    return options.canceled() ? Store.Purge.POSTPONED : Store.Purge.DONE;
+  }
+
+  /** A compaction keeps the rows that an open view shows. Returns false if one stays open. */
+  private boolean awaitOlderViews() throws RocksDBException {
+    long latest = database.getLatestSequenceNumber();
+    for (long polls = VIEW_WAIT.dividedBy(VIEW_POLL); polls > 0 && !options.canceled(); polls--) {
+      long oldest = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
+      if (oldest == 0 || oldest >= latest) {
+        return true;
+      }
+      LockSupport.parkNanos(VIEW_POLL.toNanos());
+    }
+    return false;
+  }
+
+  private void setBlobShare(ColumnFamilyHandle family, double share) throws RocksDBException {
+    database.setOptions(
+        family,
+        MutableColumnFamilyOptions.builder().setBlobGarbageCollectionAgeCutoff(share).build());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.trivet.store;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.store.internal.counts.RowCounts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -330,6 +331,32 @@ public final class Store implements AutoCloseable {
           flush();
           open.reclaim(spareBytes);
         });
+  }
+
+  /** The result of {@link #purgeContent}. */
+  @Internal
+  public enum Purge {
+    DONE,
+    /** An old view stayed open, or the tables are about to be replaced or closed. */
+    POSTPONED,
+    NO_ROOM
+  }
+
+  /**
+   * Rewrites the tables that hold the content of blobs and files, so that none of their files has a
+   * row that was deleted before this call. Checkpoints keep the old files. Blocks.
+   *
+   * @param spareBytes how much may be written
+   */
+  @Internal
+  public Purge purgeContent(long spareBytes) {
+    views.acquire();
+    try {
+      flush();
+      return open.purgeContent(spareBytes);
+    } finally {
+      views.release();
+    }
   }
 
   /** The free space of the store's file system, in bytes. */

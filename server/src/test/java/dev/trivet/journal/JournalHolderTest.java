@@ -1,5 +1,6 @@
 package dev.trivet.journal;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -73,6 +74,38 @@ final class JournalHolderTest {
     assertThat(tail(1, 0)).isEqualTo(entries("a", "b", "c"));
     assertThat(tail(1, 1)).isEqualTo(entries("b", "c"));
     assertThat(tail(1, 3)).isEqualTo(END);
+  }
+
+  @Test
+  void aWipeOverwritesRecordsOnlyOnceTheyAreApplied() throws IOException {
+    append(1, 1, "old record");
+    holder.beginWipe();
+    append(1, 2, "new record");
+
+    assertThat(holder.wipe()).isFalse();
+    assertThat(Files.readString(segment(), ISO_8859_1)).contains("old record");
+    set(1, State.OPEN, 1);
+    holder.trim();
+    assertThat(holder.wipe()).isTrue();
+
+    assertThat(Files.readAllBytes(segment())).containsOnly(0);
+    restart();
+    assertThat(tail(1, 1)).isEqualTo(entries("new record"));
+  }
+
+  @Test
+  void aSegmentThatIsUsedAgainDuringAWipeIsWipedFirst() throws IOException {
+    append(1, 1, "a");
+    append(1, 2, "old record");
+    holder.beginWipe();
+    set(1, State.OPEN, 2);
+
+    append(1, 3, "new record");
+
+    assertThat(holder.wipe()).isTrue();
+    assertThat(Files.readString(segment(), ISO_8859_1))
+        .contains("new record")
+        .doesNotContain("old record");
   }
 
   @Test

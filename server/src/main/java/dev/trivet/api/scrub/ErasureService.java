@@ -1,10 +1,12 @@
 package dev.trivet.api.scrub;
 
+import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.internal.Internal;
+import dev.trivet.peer.Member;
 import dev.trivet.proto.erasure.ErasureCommand;
 import dev.trivet.proto.erasure.ErasureGrpc;
 import dev.trivet.proto.erasure.ErasureRecord;
@@ -13,7 +15,9 @@ import dev.trivet.proto.erasure.ErasureStatus.Phase;
 import dev.trivet.proto.erasure.GetErasureRequest;
 import dev.trivet.proto.erasure.StartErasureRequest;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.Membership;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Erasures;
@@ -23,6 +27,7 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Map;
 
 /** Trivet's service Erasure. Methods block. */
 @Internal
@@ -32,8 +37,17 @@ public final class ErasureService extends ErasureGrpc.ErasureImplBase {
   private final CommandLog log;
   private final Store store;
   private final ExtentStorage extents;
+  private final Membership membership;
+  private final MemberReports reports;
 
-  public ErasureService(CommandLog log, Store store, ExtentStorage extents) {
+  public ErasureService(
+      CommandLog log,
+      Store store,
+      ExtentStorage extents,
+      Membership membership,
+      MemberReports reports) {
+    this.membership = membership;
+    this.reports = reports;
     this.log = log;
     this.store = store;
     this.extents = extents;
@@ -68,7 +82,25 @@ public final class ErasureService extends ErasureGrpc.ErasureImplBase {
         last.getNumber() == 0
             ? Phase.NEVER_STARTED
             : Erasures.isRewriting(last) ? Phase.REWRITING : unlinking(last.getRewrittenMillis());
+    if (phase == Phase.FINISHED || phase == Phase.WAITING_FOR_MEMBER) {
+      phase = purging(last.getNumber(), phase);
+    }
     return ErasureStatus.newBuilder().setPhase(phase).setLast(last).build();
+  }
+
+  /** Asks the members whether they have purged their other files since an erasure. */
+  private Phase purging(long number, Phase otherwise) {
+    List<Member> members = membership.members();
+    Map<Long, ObserveNodeResponse> responses = reports.of(members);
+    Phase phase = responses.size() < members.size() ? Phase.WAITING_FOR_MEMBER : otherwise;
+    for (ObserveNodeResponse response : responses.values()) {
+      if (response.getErasureWithoutRoom() == number) {
+        phase = Phase.WAITING_FOR_SPACE;
+      } else if (response.getPurgedErasure() < number) {
+        return Phase.PURGING;
+      }
+    }
+    return phase;
   }
 
   /** Asks the members whether they still store any garbage from up to a log time. */

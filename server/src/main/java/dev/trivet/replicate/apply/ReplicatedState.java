@@ -1,8 +1,10 @@
 package dev.trivet.replicate.apply;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.replicate.AppliedListener;
+import dev.trivet.replicate.LogPurge;
 import dev.trivet.replicate.MembershipListener;
 import dev.trivet.replicate.ReplicaObservers;
 import dev.trivet.replicate.log.DurableEntries;
@@ -16,6 +18,7 @@ import dev.trivet.replicate.ratis.LogWriter;
 import dev.trivet.replicate.ratis.MembersFile;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.snapshot.LogRetention;
+import dev.trivet.replicate.snapshot.PurgedFiles;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
 import dev.trivet.replicate.snapshot.SnapshotSizeTrigger;
 import dev.trivet.state.Applied;
@@ -284,6 +287,12 @@ public final class ReplicatedState extends BaseStateMachine {
   public void renewSnapshot() {
     retention.purgeAllOnce();
     gathered.renew();
+  }
+
+  /** Prepares the removal of the log and the checkpoints up to an index. Thread-safe. */
+  @Internal
+  public LogPurge purgeLog(long index) {
+    return new PurgedFiles(snapshots, retention, gathered, index);
   }
 
   /**

@@ -16,6 +16,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.replicate.Leadership;
+import dev.trivet.replicate.LogPurge;
 import dev.trivet.replicate.Membership;
 import dev.trivet.replicate.MembershipListener;
 import dev.trivet.replicate.PendingJoins;
@@ -236,6 +237,12 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
    */
   public void renewSnapshot() {
     replicated.renewSnapshot();
+  }
+
+  /** Prepares the removal of the log and the checkpoints up to an applied index. */
+  @Internal
+  public LogPurge purgeLog(long index) {
+    return replicated.purgeLog(index);
   }
 
   @Override

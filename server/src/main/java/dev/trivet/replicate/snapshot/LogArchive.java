@@ -92,6 +92,10 @@ public final class LogArchive {
     }
   }
 
+  Path directory() {
+    return directory;
+  }
+
   /** Drops all segments. */
   public void clear() {
     update(-1, 0, 0);

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * restarts catches up from the log instead of receiving the whole store. Older ones go to the
  * {@link LogArchive} while a member needs them.
  *
- * <p>Confined to the apply thread, except for {@link #purgeAllOnce}.
+ * <p>Confined to the apply thread, except for {@link #purgeAllOnce} and {@link #giveUp}.
  */
 public final class LogRetention {
 
@@ -37,6 +38,10 @@ public final class LogRetention {
 
   private final long maxBytes;
   private final AtomicBoolean purgesAll = new AtomicBoolean();
+
+  /** No entry up to this one is retained or archived. */
+  private final AtomicLong givenUp = new AtomicLong(-1);
+
   private @Nullable Path directory;
 
   /** Ratis requires that the indexes it is given never fall below one that it knows. */
@@ -72,6 +77,11 @@ public final class LogRetention {
     purgesAll.set(true);
   }
 
+  /** Stops retaining the entries up to an index, because they hold deleted data. Thread-safe. */
+  void giveUp(long index) {
+    givenUp.accumulateAndGet(index, Math::max);
+  }
+
   /** The last index that may be purged, now that a snapshot covers the log up to this one. */
   public long purgeIndex(long snapshotIndex) {
     Path log = directory;
@@ -79,7 +89,8 @@ public final class LogRetention {
     hasPurgedAll = purgesAll.getAndSet(false) || maxBytes == 0;
     if (!hasPurgedAll && log != null) {
       try {
-        index = Math.min(snapshotIndex, Math.max(floor, lastIndexNotRetained(log)));
+        long unwanted = Math.max(givenUp.get(), lastIndexNotRetained(log));
+        index = Math.min(snapshotIndex, Math.max(floor, unwanted));
       } catch (IOException _) {
         // A segment was truncated or purged meanwhile. Retaining nothing is always correct.
       }
@@ -114,7 +125,8 @@ public final class LogRetention {
    */
   public void archive(
       LogArchive archive, RaftServer.Division division, long purgeIndex, long storeBytes) {
-    archive.update(purgeIndex, lowestCommitIndex(division), hasPurgedAll ? 0 : storeBytes);
+    long neededIndex = Math.max(lowestCommitIndex(division), givenUp.get() + 1);
+    archive.update(purgeIndex, neededIndex, hasPurgedAll ? 0 : storeBytes);
   }
 
   /** The leader's requests carry each member's commit index. One that is unknown counts as -1. */

@@ -406,7 +406,18 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     return known;
   }
 
-  private List<Checkpoint> all() throws IOException {
+  Path logDirectory() {
+    return Objects.requireNonNull(log, "the log's directory is not known before init");
+  }
+
+  /** The directories that wait for their deletion. */
+  List<Path> removed() throws IOException {
+    try (Stream<Path> entries = Files.list(folder().resolveSibling(REMOVED))) {
+      return entries.toList();
+    }
+  }
+
+  List<Checkpoint> all() throws IOException {
     return in(folder());
   }
 

@@ -22,11 +22,11 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "erase-deleted",
-    description = "Remove deleted blobs and files from the extents on all disks now.",
+    description = "Remove deleted blobs and files from all disks now.",
     footer = {
       "Without this command, that takes up to seven days. It copies the live data that shares an",
-      "extent with deleted data, and waits until every member has removed the old extents. The work",
-      "goes on if it is interrupted. Exits with 7 if deleted data remains in an extent.",
+      "file with deleted data, and waits until every member has removed the old files. The work",
+      "goes on if it is interrupted. Exits with 7 if deleted data remains.",
       "Example: trivet cluster erase-deleted"
     })
 final class ClusterEraseCommand implements Callable<Integer> {
@@ -60,6 +60,13 @@ final class ClusterEraseCommand implements Callable<Integer> {
               erasure.getSkippedExtents()
                   + " extents still hold deleted data: they cannot be read, or are being restored"),
           "delete or replace what 'trivet scrub start --wait' lists as lost, and try again");
+    }
+    if (status.getPhase() == Phase.WAITING_FOR_SPACE) {
+      throw new CommandFailure(
+          ErrorCode.CHECK_FAILED.exception(
+              "the old extents are gone, but a member has no room to rewrite its store, which may"
+                  + " still have deleted small blobs and files"),
+          "free space on the member whose duty 'purge' fails in 'trivet cluster status'");
     }
     if (status.getPhase() != Phase.FINISHED) {
       throw new CommandFailure(
@@ -103,7 +110,14 @@ final class ClusterEraseCommand implements Callable<Integer> {
       case REWRITING -> "copying the live data";
       case UNLINKING -> "waiting for the members to remove the old extents";
       case WAITING_FOR_BACKUP -> "waiting for a running backup";
-      case FINISHED, WAITING_FOR_MEMBER, NEVER_STARTED, PHASE_UNSPECIFIED, UNRECOGNIZED -> null;
+      case PURGING -> "waiting for the members to rewrite their stores and shorten their logs";
+      case FINISHED,
+          WAITING_FOR_MEMBER,
+          WAITING_FOR_SPACE,
+          NEVER_STARTED,
+          PHASE_UNSPECIFIED,
+          UNRECOGNIZED ->
+          null;
     };
   }
 
