@@ -16,7 +16,7 @@ x-node: &node
     - {target: 2379, published: 2379, mode: host}  # clients
     - {target: 2380, published: 2380, mode: host}  # Raft
     - {target: 2381, published: 2381, mode: host}  # peers: read barriers, blob and file data
-    - {target: 9000, published: 9000, mode: host}  # S3
+    - {target: 9000, published: "${TRIVET_STACK_S3_PORT:-9000}", mode: host}  # S3
   command: [serve, "@/etc/trivet/node.options"]
   configs: [{source: node, target: /etc/trivet/node.options}]
   secrets: [{source: cluster, target: trivet-secret, mode: 0400}]

@@ -2,6 +2,7 @@ package dev.trivet.swarm;
 
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.swarm.internal.ClientConfiguration;
 import dev.trivet.swarm.internal.ClusterConnection;
@@ -111,8 +112,16 @@ public final class Installation {
   private final Steps progress;
   private final Request request;
   private final Stacks stacks;
+  private final int wantedS3Port;
 
   public Installation(Session session, StackFiles files, Request request) {
+    this(session, files, request, 0);
+  }
+
+  /** With a port for S3, which is 0 for the default. */
+  @Internal
+  public Installation(Session session, StackFiles files, Request request, int s3Port) {
+    this.wantedS3Port = s3Port;
     this.session = session.internal();
     this.progress = this.session.progress();
     this.request = request;
@@ -130,7 +139,9 @@ public final class Installation {
           "this server is not in a swarm; to create one, give the addresses of three servers: 'trivet swarm install ADDRESS ADDRESS ADDRESS'");
     }
     Deployment before = hasSwarm ? Deployment.read(session.swarm()) : Deployment.EMPTY;
-    ServerPlan servers = ServerPlan.check(session, before, request.servers(), chooseImage(before));
+    int s3Port = before.chooseS3Port(wantedS3Port);
+    ServerPlan servers =
+        ServerPlan.check(session, before, request.servers(), chooseImage(before), s3Port);
 
     if (hasSwarm && !progress.isDryRun()) {
       HelperTask.removeAbandoned(session);
@@ -149,6 +160,7 @@ public final class Installation {
     boolean isSecure = isNew ? !request.isInsecure() : before.hasTls();
     Map<String, String> variables = StackVariables.of(before, image, servers.hosts(), isSecure);
     variables.put(StackVariables.MTU, Integer.toString(servers.mtu()));
+    StackVariables.setS3Port(variables, s3Port);
     variables.putAll(disks.variables());
     if (isNew) {
       variables.put(StackVariables.CONFIG, stacks.configName());
@@ -351,6 +363,7 @@ public final class Installation {
             ClientConfiguration.writeS3(
                 settings,
                 servers.hosts().getFirst(),
+                before.chooseS3Port(wantedS3Port),
                 key.getAccessKeyId(),
                 key.getSecretAccessKey());
       }

@@ -53,7 +53,7 @@ final class InstallerStepsIT {
       assertThatThrownBy(
               () ->
                   ServerPlan.check(
-                      session, Deployment.EMPTY, List.of(SERVER.address()), image(session)))
+                      session, Deployment.EMPTY, List.of(SERVER.address()), image(session), 9000))
           .hasMessageStartingWith("n1 uses live-restore");
       assertThat(session.hasSwarm()).isFalse();
     }

@@ -9,6 +9,7 @@ import dev.trivet.swarm.Installation;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.internal.DataDirectory;
+import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,6 +73,12 @@ final class SwarmInstallCommand implements Callable<Integer> {
   private String nodeMemory = "";
 
   @Option(
+      names = "--s3-port",
+      paramLabel = "PORT",
+      description = "Each server's port for S3 (default: 9000).")
+  private int s3Port;
+
+  @Option(
       names = "--stack-dir",
       paramLabel = "DIR",
       description =
@@ -108,14 +115,16 @@ final class SwarmInstallCommand implements Callable<Integer> {
             wantsFirewall,
             dataDisk == null ? "" : new DataDirectory(dataDisk, 1).disk());
     try (Session session = swarm.open(output, login, isDryRun)) {
-      new Installation(session, StackFiles.shipped(), request)
+      new Installation(session, StackFiles.shipped(), request, s3Port)
           .run()
-          .ifPresentOrElse(this::print, () -> output.done("dry run: nothing was changed"));
+          .ifPresentOrElse(
+              result -> print(result, Deployment.read(session.internal().swarm()).s3Port()),
+              () -> output.done("dry run: nothing was changed"));
       return 0;
     }
   }
 
-  private void print(Installation.Result result) {
+  private void print(Installation.Result result, int usedS3Port) {
     if (ContainerFiles.isEphemeral(result.settings())) {
       output.hint(
           "warning: %s is removed with this container; mount its directory and run the command again"
@@ -130,10 +139,13 @@ final class SwarmInstallCommand implements Callable<Integer> {
     if (result.s3() != null) {
       json.put("s3_variables", result.s3());
     }
-    output.show(() -> SwarmOptions.message(json), result::endpoints, () -> printNextSteps(result));
+    output.show(
+        () -> SwarmOptions.message(json),
+        result::endpoints,
+        () -> printNextSteps(result, usedS3Port));
   }
 
-  private void printNextSteps(Installation.Result result) {
+  private void printNextSteps(Installation.Result result, int usedS3Port) {
     output.line("Trivet is ready.");
     output.line("");
     output.line("  Endpoints  " + String.join(",", result.endpoints()));
@@ -161,7 +173,8 @@ final class SwarmInstallCommand implements Callable<Integer> {
     output.line(
         wantsFirewall
             ? "  Open your services' public ports: docs/how-to/deploy-swarm.md#firewall"
-            : "  Keep ports 2379 to 2381 and 9000 closed on public addresses: docs/how-to/deploy-swarm.md#firewall");
+            : "  Keep ports 2379 to 2381 and %d closed on public addresses: docs/how-to/deploy-swarm.md#firewall"
+                .formatted(usedS3Port));
     output.line("  Check on the deployment with 'trivet swarm status'.");
   }
 }

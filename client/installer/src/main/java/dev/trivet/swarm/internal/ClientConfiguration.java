@@ -68,9 +68,9 @@ public final class ClientConfiguration {
   /**
    * Writes the variables of the AWS tools next to the settings file, in the form of a shell script.
    */
-  public static Path writeS3(Path settings, String host, String id, String secretKey) {
+  public static Path writeS3(Path settings, String host, int port, String id, String secretKey) {
     Map<String, String> variables = new LinkedHashMap<>();
-    variables.put("AWS_ENDPOINT_URL", "https://" + host + ":" + Deployment.S3_PORT);
+    variables.put("AWS_ENDPOINT_URL", "https://" + host + ":" + port);
     variables.put("AWS_CA_BUNDLE", settings.resolveSibling("ca.pem").toString());
     variables.put("AWS_ACCESS_KEY_ID", id);
     variables.put("AWS_SECRET_ACCESS_KEY", secretKey);

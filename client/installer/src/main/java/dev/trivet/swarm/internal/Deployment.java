@@ -53,8 +53,9 @@ public record Deployment(
   static final String ADDRESS_LABEL = "trivet.address";
 
   static final int CLIENT_PORT = 2379;
+
+  /** In a node's container, and by default also on its server. */
   static final int S3_PORT = 9000;
-  static final List<Integer> PORTS = List.of(CLIENT_PORT, 2380, 2381, S3_PORT);
 
   // The files under /run/secrets of a node.
   public static final String CA_FILE = "ca.pem";
@@ -157,6 +158,47 @@ public record Deployment(
         others,
         agent,
         secrets);
+  }
+
+  /** The port on which the servers offer S3. */
+  public int s3Port() {
+    return nodes.values().stream()
+        .flatMap(node -> node.json().list("Spec", "EndpointSpec", "Ports").stream())
+        .filter(port -> port.number("TargetPort") == S3_PORT)
+        .map(port -> (int) port.number("PublishedPort"))
+        .findFirst()
+        .orElse(S3_PORT);
+  }
+
+  /**
+   * The S3 port for an installation.
+   *
+   * @param wanted 0 for that of the nodes, or else the default
+   * @throws TrivetException INVALID_ARGUMENT if it cannot be used
+   */
+  public int chooseS3Port(int wanted) {
+    if (wanted == 0 || wanted == s3Port()) {
+      return s3Port();
+    }
+    if (wanted < 0
+        || wanted > 65_535
+        || portsWith(S3_PORT).subList(0, 3).contains(wanted)
+        || Requirements.SWARM_PORTS.contains(wanted)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--s3-port is %d; it must be from 1 to 65535, and none of 2377, 2379 to 2381 and 7946"
+              .formatted(wanted));
+    }
+    if (!nodes.isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the nodes offer S3 on port %d; to change that, run 'trivet swarm uninstall' first, which keeps the data"
+              .formatted(s3Port()));
+    }
+    return wanted;
+  }
+
+  /** The ports that a node takes on its server. */
+  static List<Integer> portsWith(int s3Port) {
+    return List.of(CLIENT_PORT, 2380, 2381, s3Port);
   }
 
   public boolean hasTls() {

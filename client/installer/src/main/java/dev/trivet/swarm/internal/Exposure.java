@@ -16,7 +16,7 @@ final class Exposure {
   private Exposure() {}
 
   /** Describes the server as it is after the installation. Empty without a public address. */
-  static Optional<String> warning(Server server, HostFacts facts, boolean hasNode) {
+  static Optional<String> warning(Server server, HostFacts facts, List<Integer> nodePorts) {
     List<String> addresses =
         Stream.concat(facts.addresses().stream(), facts.ipv6Addresses().stream())
             .filter(Exposure::isPublic)
@@ -26,9 +26,7 @@ final class Exposure {
       return Optional.empty();
     }
     Set<Integer> tcp = new TreeSet<>(facts.wildcardPorts());
-    if (hasNode) {
-      tcp.addAll(Deployment.PORTS);
-    }
+    tcp.addAll(nodePorts);
     // The installer binds swarm's ports to the server's address, except that of VXLAN.
     if (addresses.contains(server.address())) {
       tcp.addAll(Requirements.SWARM_PORTS);

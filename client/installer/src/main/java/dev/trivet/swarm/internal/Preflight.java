@@ -30,11 +30,17 @@ public final class Preflight {
   private final Image image;
   private final Map<Daemon, List<String>> received = new HashMap<>();
   private final Map<Server, HostFacts> probed = new LinkedHashMap<>();
+  private List<Integer> nodePorts = Deployment.portsWith(Deployment.S3_PORT);
   private boolean hasOtherId;
 
   public Preflight(SwarmSession session, Image image) {
     this.session = session;
     this.image = image;
+  }
+
+  /** Checks the servers of new nodes for this S3 port instead of the default. */
+  void setS3Port(int port) {
+    nodePorts = Deployment.portsWith(port);
   }
 
   /**
@@ -110,6 +116,7 @@ public final class Preflight {
    * @return the image as that node's service must name it
    */
   public Image prepare(Server server, Deployment deployment) {
+    setS3Port(deployment.s3Port());
     require(List.of(server), List.of(server));
     List<Server> servers =
         Stream.concat(
@@ -146,7 +153,9 @@ public final class Preflight {
         .flatMap(
             each ->
                 Exposure.warning(
-                    each.getKey(), each.getValue(), nodeServers.contains(each.getKey()))
+                    each.getKey(),
+                    each.getValue(),
+                    nodeServers.contains(each.getKey()) ? nodePorts : List.of())
                     .stream())
         .toList();
   }
@@ -161,7 +170,9 @@ public final class Preflight {
   private List<String> checkHost(Server server, boolean getsNode) {
     Optional<HostFacts> found = probe(server);
     found.ifPresent(facts -> probed.put(server, facts));
-    return found.map(facts -> Requirements.ofHost(server, facts, getsNode)).orElse(List.of());
+    return found
+        .map(facts -> Requirements.ofHost(server, facts, getsNode ? nodePorts : List.of()))
+        .orElse(List.of());
   }
 
   private static <S> void failOnProblems(List<S> servers, Function<S, List<String>> check) {

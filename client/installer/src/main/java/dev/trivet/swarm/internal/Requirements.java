@@ -73,8 +73,13 @@ final class Requirements {
     return problems;
   }
 
-  /** Checks what the probe found. The ports and the disk matter only where a node will be added. */
-  static List<String> ofHost(Server server, HostFacts facts, boolean getsNode) {
+  /**
+   * Checks what the probe found.
+   *
+   * @param nodePorts with that of S3 last; empty unless a node will be added; only then does the
+   *     disk matter
+   */
+  static List<String> ofHost(Server server, HostFacts facts, List<Integer> nodePorts) {
     List<String> problems = new ArrayList<>();
     // FUSE protocol 7.31. The 4.18 of Red Hat Enterprise Linux 8 has it too.
     if (isOlder(facts.kernel(), 5, 2) && !facts.kernel().contains(".el8")) {
@@ -83,7 +88,7 @@ final class Requirements {
     if (!facts.hasFuse()) {
       problems.add("has no /dev/fuse; run 'modprobe fuse' there");
     }
-    if (getsNode && facts.freeBytes() < MIN_FREE_BYTES) {
+    if (!nodePorts.isEmpty() && facts.freeBytes() < MIN_FREE_BYTES) {
       problems.add(
           "has %d MiB free for Docker's data; a node needs at least 2 GiB"
               .formatted(facts.freeBytes() >> 20));
@@ -92,9 +97,7 @@ final class Requirements {
       problems.add(
           "is not an address of the server that its Docker daemon runs on; use the address of a network interface");
     }
-    Stream.of(
-            getsNode ? Deployment.PORTS : List.<Integer>of(),
-            server.node() == null ? SWARM_PORTS : List.<Integer>of())
+    Stream.of(nodePorts, server.node() == null ? SWARM_PORTS : List.<Integer>of())
         .flatMap(List::stream)
         .filter(facts.ports()::contains)
         .forEach(
@@ -102,7 +105,10 @@ final class Requirements {
                 problems.add(
                     "already uses port "
                         + port
-                        + "; stop the process that 'ss -ltnp' shows there"));
+                        + "; stop the process that 'ss -ltnp' shows there"
+                        + (!nodePorts.isEmpty() && nodePorts.getLast().equals(port)
+                            ? ", or install with another --s3-port"
+                            : "")));
     return problems;
   }
 

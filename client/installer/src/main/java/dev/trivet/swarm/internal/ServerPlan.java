@@ -44,8 +44,9 @@ public final class ServerPlan {
    * @throws TrivetException CHECK_FAILED, with nothing changed
    */
   public static ServerPlan check(
-      SwarmSession session, Deployment deployment, List<String> names, Image image) {
+      SwarmSession session, Deployment deployment, List<String> names, Image image, int s3Port) {
     Preflight preflight = new Preflight(session, image);
+    preflight.setS3Port(s3Port);
     Set<String> addressesInUse = new HashSet<>(names);
     Server founder = null;
     if (!session.hasSwarm()) {

@@ -15,6 +15,7 @@ public final class StackVariables {
   public static final String DRIVER_PASSWORD = "TRIVET_STACK_DRIVER_PASSWORD";
   public static final String MEMORY = "TRIVET_STACK_NODE_MEMORY";
   public static final String MTU = "TRIVET_STACK_MTU";
+  public static final String S3_PORT = "TRIVET_STACK_S3_PORT";
   static final String KEY_HISTORY = "TRIVET_STACK_KEY_HISTORY";
   static final String CONFIG_PREFIX = "trivet-node-";
 
@@ -30,6 +31,7 @@ public final class StackVariables {
         number -> variables.put("TRIVET_STACK_HOST_" + number, hosts.get(number - 1)));
     variables.put("TRIVET_STACK_SECRET", secret(deployment, "trivet-secret", Secrets.CLUSTER));
     variables.put(KEY_HISTORY, keyHistory(deployment));
+    setS3Port(variables, deployment.s3Port());
     if (isSecure) {
       variables.put(AUTHORITY, secret(deployment, Deployment.CA_FILE, Secrets.CA));
       variables.put(
@@ -58,6 +60,13 @@ public final class StackVariables {
       }
     }
     return variables;
+  }
+
+  /** The default needs no variable. */
+  public static void setS3Port(Map<String, String> variables, int port) {
+    if (port != Deployment.S3_PORT) {
+      variables.put(S3_PORT, Integer.toString(port));
+    }
   }
 
   /** Only a new cluster discards history. An uninstalled one has left its secret with its data. */

@@ -129,6 +129,8 @@ final class ServiceConverter {
         .map(
             port ->
                 rename(port, "target=TargetPort", "published=PublishedPort", "mode=PublishMode"))
+        // A variable's value is text.
+        .map(port -> port.put("PublishedPort", port.number("PublishedPort")))
         .sorted(Comparator.comparingLong(port -> port.number("PublishedPort")))
         .toList();
   }

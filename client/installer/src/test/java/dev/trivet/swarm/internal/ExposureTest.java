@@ -2,6 +2,7 @@ package dev.trivet.swarm.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,8 @@ final class ExposureTest {
 
   private static Optional<String> warning(String address, String probe, boolean hasNode) {
     return Exposure.warning(
-        new Server(address, null), HostFacts.parse(probe.lines().toList()), hasNode);
+        new Server(address, null),
+        HostFacts.parse(probe.lines().toList()),
+        hasNode ? Deployment.portsWith(9000) : List.of());
   }
 }

@@ -56,6 +56,20 @@ final class RequirementsTest {
   }
 
   @Test
+  void onlyTheChosenS3PortMustBeFree() {
+    String withMinio = GOOD.replace("0016", "2328");
+
+    assertThat(ofHost(withMinio, true))
+        .singleElement()
+        .asString()
+        .contains("port 9000", "--s3-port");
+    assertThat(
+            Requirements.ofHost(
+                BARE, HostFacts.parse(withMinio.lines().toList()), Deployment.portsWith(8333)))
+        .isEmpty();
+  }
+
+  @Test
   void aServerWithoutANodeMayUseItsPortsAndDisk() {
     assertThat(ofHost(GOOD.replace("0016", "094C").replace("20000000", "1024"), false)).isEmpty();
   }
@@ -95,7 +109,10 @@ final class RequirementsTest {
   }
 
   private static List<String> ofHost(String output, boolean getsNode) {
-    return Requirements.ofHost(BARE, HostFacts.parse(output.lines().toList()), getsNode);
+    return Requirements.ofHost(
+        BARE,
+        HostFacts.parse(output.lines().toList()),
+        getsNode ? Deployment.portsWith(9000) : List.of());
   }
 
   private static Json info(String version, String machine, long memory) {
