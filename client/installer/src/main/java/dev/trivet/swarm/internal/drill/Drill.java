@@ -1,0 +1,268 @@
+package dev.trivet.swarm.internal.drill;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.internal.HostPaths;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Moves a service with one replica to each other server that may run it, and then back. */
+public final class Drill {
+  /**
+   * What to move.
+   *
+   * @param url empty to go by the service's health check
+   * @param allowsLocalData whether to move a service that leaves data behind
+   */
+  public record Request(String service, String url, boolean allowsLocalData) {}
+
+  /** One move, between two host names. */
+  public record Move(String from, String to, Duration away) {}
+
+  private final SwarmSession session;
+  private final Steps progress;
+  private final Request request;
+  private final @Nullable Probe probe;
+
+  public Drill(SwarmSession session, Request request) {
+    this.session = session;
+    this.progress = session.progress();
+    this.request = request;
+    this.probe = request.url().isEmpty() ? null : new Probe(request.url());
+  }
+
+  /**
+   * Runs the drill. The service gets its settings back also after a failure, or when the JVM exits.
+   *
+   * @param confirm gets a question, and returns only if the user agrees
+   */
+  public List<Move> run(Consumer<String> confirm) {
+    session.requireManager();
+    Service service = find();
+    if (Pin.isOn(service)) {
+      progress.change("undo an earlier drill, which was killed", pinOf(service)::release);
+      service = find();
+    }
+    List<SwarmNode> route = route(service);
+    check(service, route.getFirst());
+    confirm.accept(
+        "Move %s along %s? It is away during each move."
+            .formatted(
+                service.name(),
+                route.stream().map(SwarmNode::hostname).collect(Collectors.joining(" > "))));
+    Pin pin = pinOf(service);
+    Thread atExit = new Thread(pin::release, "drill-release");
+    Runtime.getRuntime().addShutdownHook(atExit);
+    try {
+      List<Move> moves = new ArrayList<>();
+      for (int i = 1; i < route.size(); i++) {
+        moves.add(move(service, pin, route.get(i - 1), route.get(i)));
+      }
+      return moves;
+    } finally {
+      pin.release();
+      try {
+        Runtime.getRuntime().removeShutdownHook(atExit);
+      } catch (IllegalStateException _) {
+        // The JVM is exiting, and the hook has run.
+      }
+    }
+  }
+
+  private Pin pinOf(Service service) {
+    return new Pin(session.options().manager(), service.id());
+  }
+
+  private Service find() {
+    return session.swarm().services().stream()
+        .filter(each -> each.name().equals(request.service().strip()))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                ErrorCode.INVALID_ARGUMENT.exception(
+                    "there is no service '" + request.service() + "'; see 'docker service ls'"));
+  }
+
+  /** Begins and ends with the server that runs the service. */
+  private List<SwarmNode> route(Service service) {
+    if (service.json().number("Spec", "Mode", "Replicated", "Replicas") != 1) {
+      throw refusal(
+          service,
+          "does not have exactly one replica; to test its replicas, use 'trivet swarm maintenance'");
+    }
+    if (service.json().text("UpdateStatus", "State").matches("updating|rollback_started")) {
+      progress.await(
+          "the update of " + service.name() + " has ended",
+          () ->
+              find().json().text("UpdateStatus", "State").matches("updating|rollback_started")
+                  ? List.of("it goes on")
+                  : List.of());
+    }
+    Set<String> running =
+        session.swarm().tasks(service).stream()
+            .filter(Task::isRunning)
+            .map(Task::nodeId)
+            .collect(Collectors.toSet());
+    List<SwarmNode> servers = session.swarm().nodes();
+    SwarmNode home =
+        servers.stream()
+            .filter(server -> server.isUsable() && running.contains(server.id()))
+            .findFirst()
+            .orElseThrow(() -> refusal(service, "is not running on an active server"));
+    List<SwarmNode> route = new ArrayList<>(List.of(home));
+    for (SwarmNode server : servers) {
+      if (!server.equals(home)) {
+        Optional<String> obstacle =
+            server.isUsable()
+                ? Constraints.against(service, server)
+                    .map(constraint -> "the constraint '" + constraint + "' excludes it")
+                : Optional.of("its state is " + server.state());
+        obstacle.ifPresentOrElse(
+            why -> progress.say("skip " + server.hostname() + ": " + why), () -> route.add(server));
+      }
+    }
+    if (route.size() == 1) {
+      throw refusal(
+          service, "has no other server to move to, so it would not survive " + home.hostname());
+    }
+    route.add(home);
+    return route;
+  }
+
+  private void check(Service service, SwarmNode home) {
+    Json image = session.manager().find("/images/" + service.image() + "/json");
+    if (!request.allowsLocalData()) {
+      if (image == null) {
+        throw refusal(
+            service,
+            "has an image that this server lacks, so its anonymous volumes are unknown, and a move would delete them; pull the image here, or use --allow-local-data");
+      }
+      List<String> local = localData(service, image);
+      if (!local.isEmpty()) {
+        throw refusal(
+            service,
+            "would move without its data at %s; move that to a Trivet volume, or use --allow-local-data"
+                .formatted(String.join(", ", local)));
+      }
+    }
+    if (probe != null) {
+      Optional<String> problem = probe.problemOn(home);
+      if (problem.isPresent()) {
+        throw refusal(service, "is not reachable before the drill: " + problem.get());
+      }
+    } else if (!hasHealthCheck(service, image)) {
+      progress.say(
+          "warning: without a health check or --url, the service counts as back once its container has started");
+    }
+  }
+
+  private static boolean hasHealthCheck(Service service, @Nullable Json image) {
+    List<String> test = service.container().texts("Healthcheck", "Test");
+    if (test.isEmpty() && image != null) {
+      test = image.texts("Config", "Healthcheck", "Test");
+    }
+    return !test.isEmpty() && !test.getFirst().equals("NONE");
+  }
+
+  /** The paths in the container whose data stays on its server. */
+  private List<String> localData(Service service, Json image) {
+    List<String> local = new ArrayList<>();
+    Set<Path> mounted = new HashSet<>();
+    for (Json mount : service.container().list("Mounts")) {
+      mounted.add(Path.of(mount.text("Target")));
+      if (!mount.flag("ReadOnly") && isLocal(mount)) {
+        local.add(mount.text("Target"));
+      }
+    }
+    image.fields("Config", "Volumes").keySet().stream()
+        .filter(path -> !mounted.contains(Path.of(path)))
+        .forEach(local::add);
+    return local;
+  }
+
+  private boolean isLocal(Json mount) {
+    String source = mount.text("Source");
+    if (!mount.text("Type").equals("volume")) {
+      return mount.text("Type").equals("bind") && !HostPaths.isSystem(Path.of(source));
+    }
+    Json config = mount.at("VolumeOptions", "DriverConfig");
+    String driver = config.text("Name");
+    if (driver.isEmpty() && source.matches("[\\w.-]+")) {
+      Json volume = session.manager().find("/volumes/" + source);
+      driver = volume == null ? "" : volume.text("Driver");
+    }
+    return source.isEmpty()
+        || (driver.matches("|local")
+            && !config.text("Options", "type").matches("tmpfs|nfs4?|cifs|ceph"));
+  }
+
+  private Move move(Service service, Pin pin, SwarmNode from, SwarmNode to) {
+    Set<String> earlier =
+        session.swarm().tasks(service).stream().map(Task::id).collect(Collectors.toSet());
+    progress.say("move %s to %s".formatted(service.name(), to.hostname()));
+    Outage outage = new Outage();
+    pin.moveTo(to.id());
+    progress.await(
+        "%s is back on %s".formatted(service.name(), to.hostname()),
+        () -> {
+          List<Task> tasks =
+              session.swarm().tasks(service).stream()
+                  .filter(task -> !earlier.contains(task.id()))
+                  .toList();
+          boolean isRunning =
+              tasks.stream().anyMatch(task -> task.isRunning() && task.nodeId().equals(to.id()));
+          Optional<String> problem =
+              probe == null ? Optional.empty() : probe.problemOn(isRunning ? to : from);
+          outage.observe(probe == null ? isRunning : problem.isEmpty());
+          if (isRunning) {
+            return problem.stream().toList();
+          }
+          Optional<Task> telling =
+              tasks.stream()
+                  .filter(Task::hasEnded)
+                  .findFirst()
+                  .or(() -> tasks.stream().findFirst());
+          return List.of("its task is " + telling.map(Task::describe).orElse("not created yet"));
+        });
+    progress.say(
+        "%s is back after %d s"
+            .formatted(service.name(), outage.length().plusMillis(500).toSeconds()));
+    return new Move(from.hostname(), to.hostname(), outage.length());
+  }
+
+  /** Adds up the intervals between observations, unless the service was up at both their ends. */
+  private static final class Outage {
+    private long lastNanos = System.nanoTime();
+    private boolean wasUp = true;
+    private long awayNanos;
+
+    void observe(boolean isUp) {
+      long now = System.nanoTime();
+      awayNanos += wasUp && isUp ? 0 : now - lastNanos;
+      lastNanos = now;
+      wasUp = isUp;
+    }
+
+    Duration length() {
+      return Duration.ofNanos(awayNanos);
+    }
+  }
+
+  private static TrivetException refusal(Service service, String why) {
+    return ErrorCode.CHECK_FAILED.exception(service.name() + " " + why);
+  }
+}
