@@ -43,6 +43,8 @@
     <!-- The Linux executables of later releases of the generator are not on Maven Central. -->
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- A runtime rejects code from a newer generator, so this is the oldest runtime that the client supports. Micronaut 4 sets it. -->
+    <protobuf.generator.version>3.25.8</protobuf.generator.version>
     <netty.version>4.2.17.Final</netty.version>
     <slf4j.version>2.0.17</slf4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>

@@ -23,6 +23,11 @@
       <artifactId>trivet-proto</artifactId>
     </dependency>
     <dependency>
+      <!-- A program that sets no version gets the current runtime, and not that of trivet-proto. -->
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>

@@ -7,7 +7,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
-import com.google.protobuf.GeneratedFile;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -25,7 +25,8 @@ final class ProtoSignatures {
   static Signatures of(List<Class<?>> generated) throws ReflectiveOperationException {
     ProtoSignatures all = new ProtoSignatures();
     for (Class<?> type : generated) {
-      if (type.getSuperclass() == GeneratedFile.class) {
+      if (Arrays.stream(type.getMethods())
+          .anyMatch(each -> each.getReturnType() == FileDescriptor.class)) {
         all.addFile(
             type,
             (FileDescriptor) Objects.requireNonNull(type.getMethod("getDescriptor").invoke(null)));
