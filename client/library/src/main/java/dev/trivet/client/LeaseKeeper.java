@@ -2,6 +2,7 @@ package dev.trivet.client;
 
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.LeaseGrpc;
@@ -140,10 +141,11 @@ final class LeaseKeeper implements AutoCloseable {
     long now = System.nanoTime();
     long left = entry.lease.endNanos() - now;
     if (left <= 0) {
-      lose(
-          entry,
+      TrivetException reason =
           ErrorCode.LEASE_NOT_FOUND.exception(
-              "no node has renewed the lease for %d s".formatted(entry.lease.ttlSeconds())));
+              "no node has renewed the lease for %d s".formatted(entry.lease.ttlSeconds()));
+      // The program's stages must not hold up the renewals of other leases.
+      BackgroundThreads.callBack(() -> lose(entry, reason));
       return;
     }
     Stream useless = null;
@@ -197,7 +199,8 @@ final class LeaseKeeper implements AutoCloseable {
       }
     }
     if (response.getTTL() <= 0) {
-      lose(entry, ErrorCode.LEASE_NOT_FOUND.exception("the lease has expired"));
+      BackgroundThreads.callBack(
+          () -> lose(entry, ErrorCode.LEASE_NOT_FOUND.exception("the lease has expired")));
     }
   }
 

@@ -8,6 +8,7 @@ import dev.trivet.client.Query;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.client.internal.rpc.Blocking;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.Event;
@@ -20,7 +21,7 @@ import dev.trivet.proto.etcd.WatchCreateRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * An entry in a wait queue: a key under the queue's name, attached to the owner's lease. The entry
@@ -129,20 +130,21 @@ final class QueueEntry {
               }
             });
     long left = Math.max(0, endNanos - System.nanoTime());
-    return CompletableFuture.anyOf(gone, watch.ended(), lease.lost())
-        .orTimeout(left, TimeUnit.NANOSECONDS)
-        .handle(
-            (ignored, failure) -> {
-              watch.close();
-              if (!lease.isAlive()) {
-                throw lost();
-              }
-              // After a compaction, events may have been missed, so the caller checks again.
-              if (failure != null && Blocking.errorOf(failure).code() != ErrorCode.COMPACTED) {
-                throw new CompletionException(failure);
-              }
-              return null;
-            });
+    CompletableFuture<Object> first = CompletableFuture.anyOf(gone, watch.ended(), lease.lost());
+    BackgroundThreads.onTimeout(
+        first, Duration.ofNanos(left), () -> first.completeExceptionally(new TimeoutException()));
+    return first.handle(
+        (ignored, failure) -> {
+          watch.close();
+          if (!lease.isAlive()) {
+            throw lost();
+          }
+          // After a compaction, events may have been missed, so the caller checks again.
+          if (failure != null && Blocking.errorOf(failure).code() != ErrorCode.COMPACTED) {
+            throw new CompletionException(failure);
+          }
+          return null;
+        });
   }
 
   private static TrivetException lost() {

@@ -3,6 +3,7 @@ package dev.trivet.mount.data;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,9 +40,6 @@ final class ReadAhead {
 
   private static final int MAX_FILES = 64;
   private static final Duration LIFETIME = Duration.ofSeconds(5);
-
-  private static final Executor AFTER_LIFETIME =
-      CompletableFuture.delayedExecutor(LIFETIME.toNanos(), TimeUnit.NANOSECONDS, Runnable::run);
 
   /** Reads stored content. */
   interface Source {
@@ -223,7 +220,7 @@ final class ReadAhead {
         if (length == 0) {
           release();
         } else {
-          AFTER_LIFETIME.execute(this::free);
+          var unused = BackgroundThreads.after(LIFETIME, this::free);
         }
         fetched.complete(null);
       }

@@ -214,12 +214,12 @@ public final class FrameClient implements AutoCloseable {
   }
 
   private static <T> T await(CompletableFuture<T> future, long deadline) {
-    return Blocking.on(
-            future
-                .thenApply(Optional::of)
-                .completeOnTimeout(
-                    Optional.empty(), deadline - System.nanoTime(), TimeUnit.NANOSECONDS))
-        .orElseThrow(ErrorCode.DEADLINE_EXCEEDED::exception);
+    CompletableFuture<Optional<T>> timed = future.thenApply(Optional::of);
+    BackgroundThreads.onTimeout(
+        timed,
+        Duration.ofNanos(deadline - System.nanoTime()),
+        () -> timed.complete(Optional.empty()));
+    return Blocking.on(timed).orElseThrow(ErrorCode.DEADLINE_EXCEEDED::exception);
   }
 
   private static TrivetException unsupported(String endpoint) {

@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.rpc;
 
 import dev.trivet.client.internal.rpc.Tokens.Token;
+import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -12,11 +13,11 @@ import io.grpc.ForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,10 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
     if (end != null && !token.isDone()) {
       // A call that begins after its deadline is ended by gRPC and never leaves this process.
       long millis = Math.max(0, end.timeRemaining(TimeUnit.MILLISECONDS)) + 1;
-      token = token.copy().completeOnTimeout(Token.NONE, millis, TimeUnit.MILLISECONDS);
+      CompletableFuture<Token> timed = token.copy();
+      BackgroundThreads.onTimeout(
+          timed, Duration.ofMillis(millis), () -> timed.complete(Token.NONE));
+      token = timed;
     }
     var unused =
         token.whenComplete(
@@ -129,7 +133,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
     }
     // A blocking caller waits on its own executor, and would miss a callback on another.
     Executor chosen = options.getExecutor();
-    Executor executor = chosen == null ? ForkJoinPool.commonPool() : chosen;
+    Executor executor = chosen == null ? BackgroundThreads::callBack : chosen;
     executor.execute(() -> caller.onClose(status, trailers));
   }
 

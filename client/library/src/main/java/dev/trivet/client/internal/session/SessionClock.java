@@ -23,8 +23,14 @@ public final class SessionClock {
   private final Duration margin;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private long endNanos;
-  private boolean isOver;
+
+  /**
+   * Both are written under the lock, and read without it. A program's virtual thread that waited
+   * for the lock and then got no carrier would keep the renewals from it.
+   */
+  private volatile long endNanos;
+
+  private volatile boolean isOver;
 
   /** When calls stop waiting for the cluster; null until the mount begins to close. */
   private volatile @Nullable Long giveUpNanos;
@@ -97,22 +103,12 @@ public final class SessionClock {
 
   @Internal
   public boolean isOver() {
-    lock.lock();
-    try {
-      return isOver;
-    } finally {
-      lock.unlock();
-    }
+    return isOver;
   }
 
   /** Whether no other mount can have the volume now. */
   public boolean isCertain() {
-    lock.lock();
-    try {
-      return !isOver && nanoTime.getAsLong() - endNanos < 0;
-    } finally {
-      lock.unlock();
-    }
+    return nanoTime.getAsLong() - endNanos < 0 && !isOver;
   }
 
   /**
@@ -121,6 +117,9 @@ public final class SessionClock {
    * @return false if it has ended, or on a timeout
    */
   boolean awaitCertain(Duration limit) {
+    if (isCertain()) {
+      return true;
+    }
     long left = limit.toNanos();
     lock.lock();
     try {

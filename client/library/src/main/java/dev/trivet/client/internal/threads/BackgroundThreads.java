@@ -1,7 +1,12 @@
 package dev.trivet.client.internal.threads;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -13,7 +18,43 @@ import java.util.concurrent.TimeUnit;
 public final class BackgroundThreads {
   private static final long IDLE_SECONDS = 1;
 
+  private static final Executor CALLBACKS =
+      Executors.newCachedThreadPool(named("trivet-callback").factory());
+
+  /** Not the JDK's timer for futures, which the program's own stages can block. */
+  private static final ScheduledThreadPoolExecutor TIMER = newTimer();
+
   private BackgroundThreads() {}
+
+  private static ScheduledThreadPoolExecutor newTimer() {
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(1, named("trivet-timer").factory());
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(true);
+    return timer;
+  }
+
+  /**
+   * Runs a task that may call the program's code, and so may block. It never waits for a thread.
+   * There is at most one such task for each pending call or lease.
+   */
+  public static void callBack(Runnable task) {
+    CALLBACKS.execute(task);
+  }
+
+  /** Runs a task later. It must not block. */
+  public static Future<?> after(Duration delay, Runnable task) {
+    return TIMER.schedule(task, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+  }
+
+  /** Runs an action with {@link #callBack} unless a future completes within the limit. */
+  public static void onTimeout(CompletableFuture<?> future, Duration limit, Runnable action) {
+    if (!future.isDone()) {
+      Future<?> timeout = after(limit, () -> callBack(action));
+      var unused = future.whenComplete((result, failure) -> timeout.cancel(false));
+    }
+  }
 
   public static Thread.Builder named(String name) {
     return Thread.ofPlatform().daemon().inheritInheritableThreadLocals(false).name(name);
