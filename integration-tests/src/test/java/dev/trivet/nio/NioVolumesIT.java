@@ -23,9 +23,11 @@ import dev.trivet.local.TestClients;
 import dev.trivet.nio.internal.vfs.TransferBuffer;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Sharing;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -106,6 +108,34 @@ final class NioVolumesIT {
           .isInstanceOf(FileSystemAlreadyExistsException.class);
     }
     assertThatThrownBy(() -> Path.of(uri)).isInstanceOf(FileSystemNotFoundException.class);
+  }
+
+  @Test
+  void urisResolveAndOpenAsThoseOfLocalFilesDo() throws IOException {
+    String volume = node.newVolume();
+    String endpoints = node.cluster.endpoint() + "," + node.cluster.endpoint();
+    URI root = URI.create("trivet://" + volume + "@" + endpoints + "/");
+    try (FileSystem files = FileSystems.newFileSystem(root, Map.of());
+        FileSystem snapshot = node.open(volume + "@now")) {
+      Path site = Files.createDirectory(files.getPath("/site"));
+      Path page = Files.writeString(site.resolve("a b?.html"), "text");
+
+      assertThat(site.toUri()).isEqualTo(root.resolve("site/"));
+      assertThat(page.toUri().getPath()).isEqualTo(page.toString());
+      assertThat(Path.of(site.toUri().resolve("a%20b%3F.html"))).isEqualTo(page);
+      assertThat(Path.of(URI.create("trivet://" + endpoints + "/" + volume + "/site/")))
+          .isEqualTo(site);
+      assertThat(Path.of(snapshot.getPath("/").toUri())).isEqualTo(snapshot.getPath("/"));
+      URLConnection connection = page.toUri().toURL().openConnection();
+      assertThat(connection.getURL()).hasToString(page.toUri().toString());
+      assertThat(connection.getContentLengthLong()).isEqualTo(4);
+      assertThat(connection.getInputStream()).hasContent("text");
+      assertThatThrownBy(() -> root.resolve("missing").toURL().openStream())
+          .isInstanceOf(FileNotFoundException.class);
+    }
+    assertThatThrownBy(() -> Path.of(URI.create("trivet://app:secret@" + endpoints + "/data")))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageNotContaining("secret");
   }
 
   @Test
@@ -389,7 +419,7 @@ final class NioVolumesIT {
       }
 
       for (FileSystem files : List.of(patient, hasty)) {
-        await().until(() -> Files.exists(files.getPath("/")));
+        await().ignoreExceptions().until(() -> !Files.deleteIfExists(files.getPath("missing")));
         assertThat(Files.writeString(files.getPath("file"), "new", CREATE, SYNC)).hasContent("new");
       }
     }

@@ -2,7 +2,9 @@ package dev.trivet.nio;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.nio.internal.VolumeProvider;
+import dev.trivet.nio.internal.VolumeUrls;
 import java.io.IOException;
+import java.net.URLStreamHandlerFactory;
 import java.nio.file.FileSystem;
 import java.util.Map;
 
@@ -20,7 +22,7 @@ import java.util.Map;
  * after the file system is closed. It is thread-safe.
  *
  * <p>{@link java.nio.file.FileSystems#newFileSystem(java.net.URI, Map)} opens one without a client,
- * from a URI such as {@code trivet://host1:2379,host2:2379/data}.
+ * from a URI such as {@code trivet://data@host1:2379,host2:2379/}.
  */
 public final class TrivetFileSystems {
   private TrivetFileSystems() {}
@@ -35,12 +37,15 @@ public final class TrivetFileSystems {
    *
    * <ul>
    *   <li>{@code timeout}: how long a call waits for the cluster, as a {@link java.time.Duration}
-   *       or a text such as {@code 30s}. The default is one minute.
+   *       or a text such as {@code 30s}. The default is one minute. It also applies to this call,
+   *       so a program can start before its cluster.
    *   <li>{@code wait}: how long to wait for a volume that is mounted elsewhere. The default is 20
    *       seconds, which outlasts the session of a process that has died.
    *   <li>{@code uid} and {@code gid}: the owner of new files. The default is their directory's.
    *   <li>{@code umask}: an {@code Integer} or an octal text. The default is {@code 022}.
    *   <li>{@code holder}: what operators see as the volume's user.
+   *   <li>{@code reopen}: whether a new session follows one that has ended, as it can while the
+   *       process is frozen. The default is true.
    * </ul>
    *
    * @param client owned by the caller, which closes it after the file system
@@ -52,5 +57,24 @@ public final class TrivetFileSystems {
   public static FileSystem open(TrivetClient client, String volume, Map<String, ?> options)
       throws IOException {
     return VolumeProvider.installed().open(client, volume, options);
+  }
+
+  /**
+   * Returns the state of a file system, without waiting for the cluster. If its session has ended,
+   * this begins to open a new one, so a service that gets only health checks recovers too.
+   *
+   * @throws java.nio.file.ProviderMismatchException if it is not the file system of a volume
+   */
+  public static VolumeHealth health(FileSystem volume) {
+    return new VolumeHealth(VolumeProvider.health(volume));
+  }
+
+  /**
+   * Returns the handler of {@code trivet:} URLs, for {@link
+   * java.net.URL#setURLStreamHandlerFactory}. A program needs that only if it has neither this
+   * library on the system class path nor Tomcat.
+   */
+  public static URLStreamHandlerFactory urlHandlers() {
+    return new VolumeUrls();
   }
 }

@@ -114,6 +114,16 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     return ownership.owns(inode);
   }
 
+  /** Only after the session has ended, and before {@link #close}. */
+  public SessionOutcome outcome() {
+    return SessionOutcome.of(state);
+  }
+
+  /** As {@link MetadataCache#lookUpCached}. */
+  public @Nullable Attributes lookUpCached(long parent, ByteString name) {
+    return cache.lookUpCached(parent, name);
+  }
+
   @Override
   public FileSystem enter() {
     return this;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
@@ -306,6 +307,22 @@ public final class MetadataCache {
             throw gone(number);
           }
         });
+  }
+
+  /** What a name refers to; null unless it exists, and is cached and current. Never waits. */
+  @Internal
+  public synchronized @Nullable Attributes lookUpCached(long parent, ByteString name) {
+    Inode directory = entries.inode(parent);
+    Directory.Name entry =
+        directory == null || directory.validUntil != Inode.CURRENT || !directory.isDirectory()
+            ? null
+            : directory.directory().get(name);
+    Inode inode = entry == null ? null : entries.inode(entry.value.inode());
+    if (entry == null || inode == null || inode.validUntil != Inode.CURRENT) {
+      return null;
+    }
+    entries.touch(entry);
+    return inode.visibleAttributes();
   }
 
   /** The inode of a listed name, if the name still refers to it and both are cached. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The options of a file system. Those for the connection have the names of the CLI's flags. */
 final class Options {
   private static final List<String> OF_VOLUME =
-      List.of("timeout", "wait", "uid", "gid", "umask", "holder");
+      List.of("timeout", "wait", "uid", "gid", "umask", "holder", "reopen");
   private static final List<String> OF_CONNECTION =
       List.of("endpoints", "user", "password", "password-file", "cacert", "cert", "key");
   private static final Duration LONGEST = Duration.ofDays(36_500);
@@ -47,7 +47,8 @@ final class Options {
         duration("wait", Duration.ofSeconds(20)),
         id("uid"),
         id("gid"),
-        umask());
+        umask(),
+        reopens());
   }
 
   /** Containers set this variable. Asking the JDK for the host's name would wait for DNS. */
@@ -120,6 +121,15 @@ final class Options {
     checkArgument(
         text == null || id != null, "the %s must be from 0 to 4294967294, got '%s'", name, text);
     return id;
+  }
+
+  private boolean reopens() {
+    String text = Objects.requireNonNullElse(text("reopen"), "true").strip();
+    checkArgument(
+        text.matches("(?i)true|false"),
+        "the option 'reopen' must be true or false, got '%s'",
+        text);
+    return Boolean.parseBoolean(text);
   }
 
   private int umask() {

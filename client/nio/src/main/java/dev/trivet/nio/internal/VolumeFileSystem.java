@@ -61,7 +61,10 @@ final class VolumeFileSystem extends FileSystem {
     this.store = new VolumeStore(volume);
   }
 
-  /** The hook does not close the file system, because the program's own hooks may still use it. */
+  /**
+   * The hook stores the changes from before the exit. It does not close the file system, because
+   * the program's own hooks may still use it. Their calls store their own changes.
+   */
   void syncAtExit(boolean isWanted) {
     try {
       if (isWanted) {

@@ -52,7 +52,7 @@ final class VolumeLock extends FileLock {
 
   @Override
   public boolean isValid() {
-    return !isReleased.get() && owner.isOpen() && !owner.fileSystem.volume.isOver();
+    return !isReleased.get() && owner.isOpen() && owner.handle.keepsLocks();
   }
 
   @Override

@@ -4,10 +4,13 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.base.Splitter;
+import com.google.protobuf.ByteString;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.posix.Modes;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.ClosedFileSystemException;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.ProviderMismatchException;
@@ -31,10 +34,32 @@ final class VolumePath implements Path {
 
   private final String text;
 
+  /** The exact target of the link that this path was read from; null for any other path. */
+  private final @Nullable ByteString linkTarget;
+
   private VolumePath(VolumeFileSystem fileSystem, boolean isAbsolute, List<String> names) {
+    this(fileSystem, isAbsolute, names, null);
+  }
+
+  private VolumePath(
+      VolumeFileSystem fileSystem,
+      boolean isAbsolute,
+      List<String> names,
+      @Nullable ByteString linkTarget) {
     this.fileSystem = fileSystem;
     this.names = List.copyOf(names);
     this.text = (isAbsolute ? "/" : "") + String.join("/", names);
+    this.linkTarget = linkTarget;
+  }
+
+  /** As on a local disk, a link that is made from this path keeps final and repeated slashes. */
+  static VolumePath ofLinkTarget(VolumeFileSystem fileSystem, ByteString target) {
+    VolumePath plain = parse(fileSystem, NameCodec.decode(target));
+    return new VolumePath(fileSystem, plain.isAbsolute(), plain.names, target);
+  }
+
+  ByteString asLinkTarget() {
+    return linkTarget == null ? NameCodec.encode(text) : linkTarget;
   }
 
   static VolumePath parse(VolumeFileSystem fileSystem, String text) {
@@ -167,7 +192,17 @@ final class VolumePath implements Path {
 
   @Override
   public URI toUri() {
-    return fileSystem.root.withPath(toAbsolutePath().toString()).toUri();
+    String absolute = toAbsolutePath().toString();
+    boolean needsSlash = !absolute.endsWith("/") && isDirectory();
+    return fileSystem.root.withPath(needsSlash ? absolute + "/" : absolute).toUri();
+  }
+
+  private boolean isDirectory() {
+    try {
+      return Files.isDirectory(this);
+    } catch (ClosedFileSystemException e) {
+      return false;
+    }
   }
 
   @Override

@@ -8,8 +8,9 @@ import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.nio.internal.vfs.NameCodec;
+import dev.trivet.nio.internal.vfs.Health;
 import dev.trivet.nio.internal.vfs.OpenMode;
 import dev.trivet.nio.internal.vfs.Volume;
 import dev.trivet.nio.internal.vfs.VolumeSettings;
@@ -71,6 +72,21 @@ public final class VolumeProvider extends FileSystemProvider {
     return Installed.INSTANCE;
   }
 
+  /** Throws {@link java.nio.file.ProviderMismatchException} unless it is a volume's file system. */
+  public static Health health(FileSystem files) {
+    return of(files.getPath("/")).volume.health();
+  }
+
+  /** The exact bytes of a path that was read from a link of a volume. */
+  public static ByteString bytesOfLinkTarget(Path target) {
+    return VolumePath.of(target).asLinkTarget();
+  }
+
+  /** A path from which a link with exactly these bytes can be made in a volume. */
+  public static Path linkTarget(FileSystem files, ByteString target) {
+    return VolumePath.ofLinkTarget(of(files.getPath("/")), target);
+  }
+
   @Override
   public String getScheme() {
     return VolumeUri.SCHEME;
@@ -94,6 +110,7 @@ public final class VolumeProvider extends FileSystemProvider {
     VolumeFileSystem opened =
         new VolumeFileSystem(this, root, Volume.open(client, root.volume(), settings), onClose);
     opened.syncAtExit(true);
+    VolumeUrls.offerToTomcat();
     fileSystems.put(root, Optional.of(opened));
     return opened;
   }
@@ -197,9 +214,7 @@ public final class VolumeProvider extends FileSystemProvider {
     if (attributes.length > 0) {
       throw new UnsupportedOperationException("a symbolic link has no initial attributes");
     }
-    of(link)
-        .names
-        .makeSymbolicLink(link.toString(), NameCodec.encode(VolumePath.of(target).toString()));
+    of(link).names.makeSymbolicLink(link.toString(), VolumePath.of(target).asLinkTarget());
   }
 
   @Override
@@ -217,7 +232,7 @@ public final class VolumeProvider extends FileSystemProvider {
     if (Modes.type(file) != Modes.SYMBOLIC_LINK) {
       throw new NotLinkException(link.toString());
     }
-    return of(link).getPath(NameCodec.decode(file.getSymlinkTarget()));
+    return VolumePath.ofLinkTarget(of(link), file.getSymlinkTarget());
   }
 
   @Override

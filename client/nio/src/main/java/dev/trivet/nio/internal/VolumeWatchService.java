@@ -13,6 +13,7 @@ import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.nio.internal.vfs.Watches;
 import java.io.IOException;
+import java.nio.file.ClosedFileSystemException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.Path;
 import java.nio.file.ProviderMismatchException;
@@ -31,7 +32,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Watches directories of one file system. When the session ends, all keys do. Thread-safe. */
+/**
+ * Watches directories of one file system. In a new session, each key reports an overflow.
+ * Thread-safe.
+ */
 final class VolumeWatchService implements WatchService {
   /** How soon a waiting thread notices that the service or the session has ended. */
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -84,11 +88,7 @@ final class VolumeWatchService implements WatchService {
     Key key = Objects.requireNonNullElse(keys.putIfAbsent(directory, created), created);
     key.kinds = Set.copyOf(kinds);
     try {
-      watches.add(directory, key, kinds.contains(ENTRY_MODIFY));
-      fileSystem.inodes.recall(path.toString(), List.of(directory));
-      if (kinds.contains(ENTRY_MODIFY)) {
-        list(key);
-      }
+      start(key);
       requireOpen();
       return key;
     } catch (IOException | RuntimeException e) {
@@ -98,6 +98,15 @@ final class VolumeWatchService implements WatchService {
       if (!key.isValid()) {
         watches.remove(key);
       }
+    }
+  }
+
+  private void start(Key key) throws IOException {
+    boolean wantsModifications = key.kinds.contains(ENTRY_MODIFY);
+    watches.add(key.directory, key, wantsModifications);
+    fileSystem.inodes.recall(key.path.toString(), List.of(key.directory));
+    if (wantsModifications) {
+      list(key);
     }
   }
 
@@ -117,8 +126,7 @@ final class VolumeWatchService implements WatchService {
 
   @Override
   public @Nullable WatchKey poll() {
-
-    if (fileSystem.volume.isOver() && fileSystem.isOpen()) {
+    if (!fileSystem.volume.keepOpen() && fileSystem.isOpen()) {
       for (Key key : keys.values()) {
         watches.remove(key);
         key.ended();
@@ -202,6 +210,29 @@ final class VolumeWatchService implements WatchService {
     public void ended() {
       keys.remove(directory, this);
       signal();
+    }
+
+    @Override
+    public void missedChanges() {
+      watches.remove(this);
+      if (restart()) {
+        happened(OVERFLOW, null);
+      } else {
+        ended();
+      }
+      if (!isValid()) {
+        watches.remove(this);
+      }
+    }
+
+    /** Returns false if the path no longer leads to the directory, or that cannot be watched. */
+    private boolean restart() {
+      try {
+        start(this);
+        return fileSystem.inodes.directory(path.toString()) == directory;
+      } catch (IOException | ClosedFileSystemException e) {
+        return false;
+      }
     }
 
     private synchronized void signal() {

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,9 @@ public final class Changes {
 
   /** The last accepted entry that programs have seen. Written under the cache's lock. */
   private volatile long lastAccepted;
+
+  /** The last entry that an fsync has made durable. It may not be committed yet. */
+  private final AtomicLong lastSynced = new AtomicLong();
 
   public Changes(
       MetadataCache cache, Journal journal, Clock clock, StoredFiles store, SyncCounts syncs) {
@@ -359,6 +363,7 @@ public final class Changes {
   public void awaitDurable(long sequence) {
     if (sequence > journal.committedSequence()) {
       syncs.add(journal.awaitDurable(sequence));
+      lastSynced.accumulateAndGet(sequence, Math::max);
     }
   }
 
@@ -397,6 +402,12 @@ public final class Changes {
   /** Whether all accepted changes are committed. Losing a grant or a return harms no program. */
   public boolean isCommitted() {
     return lastAccepted <= journal.committedSequence();
+  }
+
+  /** Whether the accepted changes up to an entry would survive the end of the session. */
+  public boolean isDurable(long sequence) {
+    return Math.min(sequence, lastAccepted)
+        <= Math.max(lastSynced.get(), journal.committedSequence());
   }
 
   public long uncommittedEntries() {

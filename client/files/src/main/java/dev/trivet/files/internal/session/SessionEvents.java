@@ -97,7 +97,7 @@ record SessionEvents(String volume, DataPath data, IntConsumer onFeatureLevel, O
   public void lost() {
     LOG.error(
         getMarker("VolumeSession.the-session-of-volume-is-over-the-mount-answers-eio-from-now"),
-        "the session of volume {} is over: the mount answers EIO from now on",
+        "the session of volume {} is over: a mount answers EIO from now on, and a Java file system needs a new session",
         volume);
   }
 

@@ -8,6 +8,7 @@ import dev.trivet.client.internal.session.SessionClock;
 import dev.trivet.client.internal.session.SessionGrant;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.client.internal.session.SessionTransport;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.data.CallActivity;
 import dev.trivet.mount.data.DataPath;
 import dev.trivet.mount.journal.SyncCounts;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +108,16 @@ public final class VolumeSession extends ClientSession {
     Duration least = MARGIN.plusMillis(request.getTtlMillis());
     Duration limit = timeout.compareTo(least) > 0 ? timeout : least;
     return start(channel, SessionGrant.open(channel, request.build(), limit, nanoTime), nanoTime);
+  }
+
+  /** Retries a transient failure for as long as the caller wants. */
+  public static VolumeSession open(
+      Channel channel,
+      OpenSessionRequest.Builder request,
+      Predicate<TrivetException> wantsRetry,
+      LongSupplier nanoTime) {
+    return start(
+        channel, SessionGrant.open(channel, request.build(), wantsRetry, nanoTime), nanoTime);
   }
 
   /** Starts the request for a session with a lease. An older cluster grants the TTL instead. */

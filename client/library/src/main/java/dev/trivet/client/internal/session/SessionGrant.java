@@ -19,6 +19,7 @@ import io.grpc.stub.ClientCalls;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,10 +83,21 @@ public record SessionGrant(
    */
   public static SessionGrant open(
       Channel channel, OpenSessionRequest request, Duration limit, LongSupplier nanoTime) {
+    long began = nanoTime.getAsLong();
+    return open(
+        channel, request, failure -> nanoTime.getAsLong() - began <= limit.toNanos(), nanoTime);
+  }
+
+  /** As the other, but retries a transient failure for as long as the caller wants. */
+  @Internal
+  public static SessionGrant open(
+      Channel channel,
+      OpenSessionRequest request,
+      Predicate<TrivetException> wantsRetry,
+      LongSupplier nanoTime) {
     Duration attempt = Duration.ofMillis(request.getTtlMillis()).dividedBy(3);
     Route route = new Route();
     LeaseTerms terms = request.hasLease() ? request.getLease() : null;
-    long began = nanoTime.getAsLong();
     for (boolean isRetry = false; ; isRetry = true) {
       try {
         long sent = nanoTime.getAsLong();
@@ -101,7 +113,7 @@ public record SessionGrant(
       } catch (TrivetException e) {
         // The session that an earlier attempt opened may have expired before it was renewed.
         boolean isRetried = e.code().isTransient() || e.code() == ErrorCode.SESSION_EXPIRED;
-        if (!isRetried || nanoTime.getAsLong() - began > limit.toNanos()) {
+        if (!isRetried || !wantsRetry.test(e)) {
           throw e;
         }
         SessionRetries.pause(RETRY_PAUSE.toMillis(), e);

@@ -7,11 +7,14 @@ import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.callers.Caller;
+import dev.trivet.mount.memory.Budget;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -29,16 +32,20 @@ import org.slf4j.LoggerFactory;
  * through an outage of any length, and an interrupt in a commit would fence the session.
  *
  * <p>A call whose caller has left is abandoned. If it has not begun, it never does. If it has, and
- * may change something, no later call begins until it has ended: otherwise it could overwrite their
- * work. It ends at once if it waits for another mount.
+ * may change something, no later change begins until it has ended: otherwise it could overwrite
+ * their work. It ends at once if it waits for another mount.
  *
  * <p>A call that waits for another mount for long is <em>set aside</em>, so that another can run in
- * its place. Thread-safe.
+ * its place. So is any other slow call, with a limit of its own. Thread-safe.
  */
 final class Calls {
   private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
   private static final int MAX_RUNNING = 32;
   private static final int MAX_ASIDE = 256;
+
+  /** Each may hold the buffer of a read. */
+  private static final int MAX_SLOW = Budget.heapPart(8, 64 << 20) / Handle.MAX_TRANSFER_BYTES;
+
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** Programs clean up with the interrupt status set, and that works on a local disk. */
@@ -67,13 +74,17 @@ final class Calls {
     T run(BooleanSupplier isAbandoned) throws IOException, InterruptedException;
   }
 
-  /** At most one for each waiting thread, open file and lock. */
-  @GuardedBy("this") private final Set<Call<?>> queued = new LinkedHashSet<>();
+  /** The queues have at most one call for each waiting thread, open file and lock. */
+  @GuardedBy("this") private final SequencedSet<Call<?>> queries = new LinkedHashSet<>();
 
-  @GuardedBy("this") private int running;
+  @GuardedBy("this") private final SequencedSet<Call<?>> changes = new LinkedHashSet<>();
 
-  /** The running calls that are set aside. */
-  @GuardedBy("this") private final Set<Caller> aside = new HashSet<>();
+  /** Each running call is in one of these three. */
+  @GuardedBy("this") private final Set<Call<?>> active = new HashSet<>();
+
+  @GuardedBy("this") private final Set<Call<?>> slow = new HashSet<>();
+
+  @GuardedBy("this") private final Set<Call<?>> aside = new HashSet<>();
 
   /** The running changes that are abandoned. */
   @GuardedBy("this") private int abandonedChanges;
@@ -87,9 +98,15 @@ final class Calls {
    */
   <T extends @Nullable Object> T run(Kind kind, Duration timeout, Task<T> task, Consumer<T> undo)
       throws IOException {
+    return run(kind, System.nanoTime(), timeout, task, undo);
+  }
+
+  /** As the other, with a timeout that counts from an earlier {@link System#nanoTime}. */
+  <T extends @Nullable Object> T run(
+      Kind kind, long began, Duration timeout, Task<T> task, Consumer<T> undo) throws IOException {
     Call<T> call = new Call<>(kind, task, undo);
     submit(call);
-    if (!awaitEnd(call, timeout) && abandon(call)) {
+    if (!awaitEnd(call, began, timeout) && abandon(call)) {
       String outcome = kind == Kind.QUERY ? "" : "; the call may still take effect";
       if (kind != Kind.LAST_COMMIT && Thread.currentThread().isInterrupted()) {
         throw new InterruptedIOException("interrupted while waiting for the cluster" + outcome);
@@ -107,14 +124,15 @@ final class Calls {
   }
 
   /** Not with the future's methods, which make a fork-join pool start threads or run other work. */
-  private boolean awaitEnd(Call<?> call, Duration timeout) {
-    long began = System.nanoTime();
+  private boolean awaitEnd(Call<?> call, long began, Duration timeout) {
     long limit = TimeUnit.NANOSECONDS.convert(timeout);
     boolean isInterrupted = false;
-    for (long waited = 0; !call.result.isDone() && waited < limit; ) {
+    for (long waited = System.nanoTime() - began; !call.result.isDone() && waited < limit; ) {
       LockSupport.parkNanos(call, Math.min(limit - waited, CHECK_NANOS));
       if (call.waits.isWaitingLong()) {
         maybeSetAside(call);
+      } else if (!call.hasStarted) {
+        setAsideSlowCalls();
       }
       waited = System.nanoTime() - began;
       if (Thread.interrupted()) {
@@ -135,32 +153,63 @@ final class Calls {
    * file could otherwise be used for as long as they last.
    */
   private synchronized void maybeSetAside(Call<?> call) {
-    if (call.result.isDone() || aside.contains(call.waits)) {
+    if (call.result.isDone() || aside.contains(call)) {
       return;
     }
     if (aside.size() < MAX_ASIDE) {
-      aside.add(call.waits);
+      checkState(active.remove(call) || slow.remove(call));
+      aside.add(call);
       startQueued();
-    } else if (call.waits.isBehindRecall() && aside.stream().anyMatch(Caller::isOverdue)) {
+    } else if (call.waits.isBehindRecall()
+        && aside.stream().anyMatch(each -> each.waits.isOverdue())) {
       call.waits.leave();
     }
   }
 
-  private synchronized void submit(Call<?> call) {
-    queued.add(call);
+  private synchronized void setAsideSlowCalls() {
+    long now = System.nanoTime();
+    for (Iterator<Call<?>> each = active.iterator(); each.hasNext() && slow.size() < MAX_SLOW; ) {
+      Call<?> call = each.next();
+      if (now - call.startedNanos >= CHECK_NANOS) {
+        each.remove();
+        slow.add(call);
+      }
+    }
     startQueued();
   }
 
+  private synchronized void submit(Call<?> call) {
+    queueOf(call).add(call);
+    startQueued();
+  }
+
+  @GuardedBy("this") private Set<Call<?>> queueOf(Call<?> call) {
+    return call.kind == Kind.QUERY ? queries : changes;
+  }
+
   @GuardedBy("this") private void startQueued() {
-    while (running - aside.size() < MAX_RUNNING && abandonedChanges == 0 && !queued.isEmpty()) {
-      Call<?> call = queued.iterator().next();
-      queued.remove(call);
+    while (active.size() < MAX_RUNNING) {
+      Call<?> call = oldestStartable();
+      if (call == null) {
+        return;
+      }
+      queueOf(call).remove(call);
       THREADS.execute(call);
-      running++;
+      call.startedNanos = System.nanoTime();
+      call.hasStarted = true;
+      active.add(call);
       if (call.isAbandoned) {
         abandonedChanges++;
       }
     }
+  }
+
+  @GuardedBy("this") private @Nullable Call<?> oldestStartable() {
+    Call<?> query = queries.isEmpty() ? null : queries.getFirst();
+    Call<?> change = changes.isEmpty() || abandonedChanges > 0 ? null : changes.getFirst();
+    return query == null || (change != null && change.madeNanos - query.madeNanos <= 0)
+        ? change
+        : query;
   }
 
   /** Returns false if the call has ended after all. */
@@ -172,21 +221,20 @@ final class Calls {
     if (call.kind == Kind.QUERY || call.kind == Kind.CHANGE) {
       call.waits.leave();
     }
-    if (!queued.contains(call)) {
+    if (call.hasStarted) {
       abandonedChanges += call.kind == Kind.QUERY ? 0 : 1;
     } else if (call.kind != Kind.RELEASE) {
-      queued.remove(call);
+      queueOf(call).remove(call);
     }
     return true;
   }
 
   private synchronized void ended(Call<?> call) {
-    running--;
-    aside.remove(call.waits);
+    checkState(active.remove(call) || slow.remove(call) || aside.remove(call));
     if (call.isAbandoned && call.kind != Kind.QUERY) {
       abandonedChanges--;
     }
-    checkState(0 <= abandonedChanges && abandonedChanges <= running);
+    checkState(abandonedChanges >= 0);
     startQueued();
   }
 
@@ -194,6 +242,12 @@ final class Calls {
     final Kind kind;
     final CompletableFuture<T> result = new CompletableFuture<>();
     final Caller waits = new Caller();
+    final long madeNanos = System.nanoTime();
+
+    /** Both are set under the monitor of {@link Calls}. */
+    long startedNanos;
+
+    volatile boolean hasStarted;
 
     /** Set under the monitor of {@link Calls}, and only before the result. */
     volatile boolean isAbandoned;

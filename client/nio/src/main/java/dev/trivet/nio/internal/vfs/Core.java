@@ -2,13 +2,14 @@ package dev.trivet.nio.internal.vfs;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.ClientSession;
 import dev.trivet.errors.Errno;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.MountState;
 import dev.trivet.files.internal.PeriodicWriteBack;
+import dev.trivet.files.internal.SessionOutcome;
 import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.files.internal.locks.ProcessLock;
@@ -25,9 +26,8 @@ import dev.trivet.proto.etcd.MemberListRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.VolumeChange;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Core {
   private static final Logger LOG = LoggerFactory.getLogger(Core.class);
-  private static final WriteMemory WRITE_MEMORY = WriteMemory.ofHeap();
-  private static final Duration IN_USE_RETRY = Duration.ofMillis(500);
+  private static final WriteMemory WRITE_MEMORY = WriteMemory.ofHeapWithSmallLayers();
 
   private record SharedVolume(long clusterId, long volumeId) {}
 
@@ -77,26 +76,14 @@ final class Core {
             });
   }
 
+  /** Retries a transient failure for as long as the caller wants. */
   static VolumeSession attach(
-      TrivetClient client, String volume, VolumeSettings settings, BooleanSupplier isAbandoned)
-      throws InterruptedException {
-    long began = System.nanoTime();
-    while (true) {
-      try {
-        return VolumeSession.open(
-            client.channel(),
-            VolumeSession.request(volume, settings.holder(), VolumeSession.TIME_TO_LIVE)
-                .setCanShare(true),
-            new LeaseClock(System::nanoTime, System::currentTimeMillis));
-      } catch (TrivetException e) {
-        if (e.code() != ErrorCode.VOLUME_IN_USE
-            || System.nanoTime() - began >= settings.inUseWait().toNanos()
-            || isAbandoned.getAsBoolean()) {
-          throw e;
-        }
-        Thread.sleep(IN_USE_RETRY);
-      }
-    }
+      TrivetClient client, String volume, String holder, Predicate<TrivetException> wantsRetry) {
+    return VolumeSession.open(
+        client.channel(),
+        VolumeSession.request(volume, holder, VolumeSession.TIME_TO_LIVE).setCanShare(true),
+        wantsRetry,
+        new LeaseClock(System::nanoTime, System::currentTimeMillis));
   }
 
   /** Closes the session if it fails. */
@@ -161,13 +148,23 @@ final class Core {
     return identity;
   }
 
-  <T extends @Nullable Object> T use(Volume.Action<T> action) throws IOException {
-    FileSystem entered = files.enter();
-    try {
-      return action.run(entered);
-    } finally {
-      files.leave();
-    }
+  /** The same thread must then call {@link #leave}. */
+  FileSystem enter() {
+    return files.enter();
+  }
+
+  void leave() {
+    files.leave();
+  }
+
+  /** Null unless the name exists and is cached. Does not block. */
+  @Nullable Attributes lookUpCached(long parent, ByteString name) {
+    return files.lookUpCached(parent, name);
+  }
+
+  /** Only after the session has ended, and before {@link #close}. */
+  SessionOutcome outcome() {
+    return files.outcome();
   }
 
   /** Does not block. */
@@ -204,8 +201,15 @@ final class Core {
     }
   }
 
+  void commitAll() {
+    if (!session.isReadOnly()) {
+      files.syncAll();
+    }
+  }
+
+  /** As {@link #commitAll}, but also fails if earlier writes were lost. */
   boolean syncAll() {
-    files.syncAll();
+    commitAll();
     if (!files.lostWrites().isEmpty()) {
       throw new ErrnoException(Errno.EIO);
     }

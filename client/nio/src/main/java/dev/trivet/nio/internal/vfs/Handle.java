@@ -2,12 +2,16 @@ package dev.trivet.nio.internal.vfs;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.SessionOutcome;
+import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.Privileges;
 import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.CopyRange;
@@ -18,14 +22,21 @@ import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.file.ClosedFileSystemException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * An open file or directory. The core never gets a program's buffer, because a call may go on after
- * its caller has left. Thread-safe.
+ * its caller has left.
+ *
+ * <p>It moves to the volume's next session unless it has lost writes or locks. Otherwise every call
+ * fails from then on. Thread-safe.
  */
 public final class Handle {
   private static final Logger LOG = LoggerFactory.getLogger(Handle.class);
@@ -39,7 +50,7 @@ public final class Handle {
   private static final int COPY_RANGE_LEVEL = 2;
   private static final AtomicLong NUMBERS = new AtomicLong();
 
-  private record Size(long version, long bytes) {}
+  private record Size(Session session, long version, long bytes) {}
 
   private record Window(long end, int bytes) {}
 
@@ -55,14 +66,27 @@ public final class Handle {
    */
   private final ReentrantReadWriteLock users = new ReentrantReadWriteLock();
 
+  private final AtomicInteger heldLocks = new AtomicInteger();
+
+  /** The session that has the file open. Replaced under the monitor of {@link #moving}. */
+  private volatile Session bound;
+
+  private final Object moving = new Object();
+
+  /** Why the handle cannot move to another session; null if nothing is known against that. */
+  private volatile @Nullable String loss;
+
   private volatile boolean isClosed;
+  private final AtomicBoolean isDiscarded = new AtomicBoolean();
   private volatile boolean hasLocked;
-  private volatile Size size = new Size(-1, 0);
+  private volatile Size size;
 
   /** The last read from the core. One that continues it is twice as large. */
   private volatile Window window = new Window(-1, 0);
 
-  Handle(Volume volume, String path, Attributes file, OpenMode mode) {
+  Handle(Volume volume, Session session, String path, Attributes file, OpenMode mode) {
+    this.bound = session;
+    this.size = new Size(session, -1, 0);
     this.volume = volume;
     this.path = path;
     this.inode = file.getInode();
@@ -80,13 +104,15 @@ public final class Handle {
 
   public long size() throws IOException {
     Size known = size;
-    return known.version() == volume.blocks.version(inode) && volume.core.session().isCertain()
+    Session session = known.session();
+    return known.version() == session.blocks.version(inode) && session.isCertain()
         ? known.bytes()
         : call(Calls.Kind.QUERY, this::loadSize);
   }
 
-  long loadSize(FileSystem files) {
-    Size loaded = new Size(volume.blocks.version(inode), files.attributes(inode).getSizeBytes());
+  long loadSize(Session session, FileSystem files) {
+    Size loaded =
+        new Size(session, session.blocks.version(inode), files.attributes(inode).getSizeBytes());
     size = loaded;
     return loaded.bytes();
   }
@@ -124,9 +150,10 @@ public final class Handle {
     if (length > MAX_CACHED_READ_BYTES) {
       return load(offset, length);
     }
-    long version = volume.blocks.version(inode);
-    ByteBuffer cached = volume.blocks.get(inode, version, offset, length);
-    if (cached != null && volume.core.session().isCertain()) {
+    Session session = bound;
+    long version = session.blocks.version(inode);
+    ByteBuffer cached = session.blocks.get(inode, version, offset, length);
+    if (cached != null && session.isCertain()) {
       return cached;
     }
     int skipped = (int) (offset % BlockCache.BLOCK_BYTES);
@@ -138,7 +165,7 @@ public final class Handle {
     }
     window = new Window(start + bytes, bytes);
     ByteBuffer loaded = load(start, bytes);
-    volume.blocks.put(inode, version, start, loaded);
+    session.blocks.put(inode, version, start, loaded);
     return loaded
         .limit(Math.min(loaded.limit(), skipped + length))
         .position(Math.min(loaded.limit(), skipped));
@@ -147,7 +174,7 @@ public final class Handle {
   private ByteBuffer load(long offset, int length) throws IOException {
     return call(
         Calls.Kind.QUERY,
-        files -> {
+        (session, files) -> {
           ByteBuffer buffer = ByteBuffer.allocate(length);
           files.read(inode, offset, buffer);
           return buffer.flip();
@@ -165,7 +192,10 @@ public final class Handle {
       return write(offset, source, new byte[Math.min(source.remaining(), MAX_TRANSFER_BYTES)]);
     }
     try (TransferBuffer buffer = new TransferBuffer(source.remaining())) {
-      return write(offset, source, buffer.bytes().array());
+      int count = write(offset, source, buffer.bytes().array());
+      // After a failure, the call may still be reading it.
+      buffer.recycle();
+      return count;
     }
   }
 
@@ -174,8 +204,8 @@ public final class Handle {
     int count =
         call(
             Calls.Kind.CHANGE,
-            files ->
-                volume.modify(
+            (session, files) ->
+                session.modify(
                     inode,
                     () -> {
                       Privileges.drop(files, inode, true);
@@ -191,7 +221,7 @@ public final class Handle {
 
   /** Whether {@link #share} works with this source. */
   public boolean canShare(Handle source) {
-    return source.volume == volume && volume.core.session().featureLevel() >= COPY_RANGE_LEVEL;
+    return source.volume == volume && bound.core.session().featureLevel() >= COPY_RANGE_LEVEL;
   }
 
   /** Copies a part of a range by sharing its extents. Returns its length; 0 at the source's end. */
@@ -204,31 +234,41 @@ public final class Handle {
             .setTargetOffset(offset)
             .setLength(length)
             .build();
-    return call(Calls.Kind.CHANGE, files -> volume.modify(inode, () -> files.copy(range)));
+    return call(
+        Calls.Kind.CHANGE,
+        (session, files) -> {
+          source.moveTo(session, files);
+          return session.modify(inode, () -> files.copy(range));
+        });
   }
 
   /** Never makes the file longer. */
   public void truncate(long length) throws IOException {
     if (length < size()) {
-      call(Calls.Kind.CHANGE, files -> shrink(files, length));
+      call(Calls.Kind.CHANGE, (session, files) -> shrink(session, files, length));
     }
   }
 
-  Attributes shrink(FileSystem files, long length) {
-    return volume.modify(
-        inode,
-        () -> {
-          Privileges.drop(files, inode, true);
-          return files.setAttributes(
-              SetAttributes.newBuilder().setInode(inode).setSizeBytes(length).build());
-        });
+  Attributes shrink(Session session, FileSystem files, long length) {
+    Attributes shrunk =
+        session.modify(
+            inode,
+            () -> {
+              Privileges.drop(files, inode, true);
+              return files.setAttributes(
+                  SetAttributes.newBuilder().setInode(inode).setSizeBytes(length).build());
+            });
+    if (length == 0) {
+      volume.losses.forgetFile(inode);
+    }
+    return shrunk;
   }
 
-  /** As fsync(2). */
+  /** As fsync(2). It also reports what an earlier session has lost. */
   public void sync() throws IOException {
     call(
         Calls.Kind.QUERY,
-        files -> {
+        (session, files) -> {
           if (isDirectory) {
             files.syncDirectory(inode);
           } else {
@@ -236,6 +276,15 @@ public final class Handle {
           }
           return true;
         });
+    try {
+      if (!isDirectory) {
+        volume.losses.requireIntact(inode);
+      } else {
+        volume.losses.directoryForced(/* coversOpenFiles= */ inode == InodeRules.ROOT);
+      }
+    } catch (TrivetException e) {
+      throw Errnos.toException(e, path, null);
+    }
   }
 
   /**
@@ -249,33 +298,183 @@ public final class Handle {
         waits
             ? Duration.ofMillis(Math.min(500, volume.settings.timeout().toMillis() / 4))
             : Duration.ZERO;
-    return volume.call(
-        Calls.Kind.CHANGE,
-        path,
-        whileOpen(isAbandoned -> volume.core.lock(inode, number, range, wait)),
-        isTaken -> volume.core.unlock(inode, number, range));
+    Thread caller = Thread.currentThread();
+    Volume.Task<Boolean> take =
+        session -> {
+          boolean isTaken = session.core.lock(inode, number, range, wait);
+          if (isTaken) {
+            heldLocks.incrementAndGet();
+            session.lockers.put(this, caller);
+          }
+          return isTaken;
+        };
+    return call(Calls.Kind.CHANGE, take, isTaken -> free(range, isTaken));
   }
 
+  /** Fails if the lock was lost, because the program has then worked without it. */
   public void unlock(LockRange range) throws IOException {
-    volume.perform(Calls.Kind.RELEASE, path, files -> volume.core.unlock(inode, number, range));
+    if (!release(isAbandoned -> bound.use((session, files) -> free(range, true)))) {
+      throw failure("the channel's locks are lost");
+    }
+  }
+
+  private boolean free(LockRange range, boolean isHeld) {
+    bound.core.unlock(inode, number, range);
+    if (isHeld && !bound.isOver() && heldLocks.decrementAndGet() == 0) {
+      bound.lockers.remove(this);
+    }
+    return true;
+  }
+
+  /** Whether the locks that the handle has taken still exist. */
+  public boolean keepsLocks() {
+    boolean isOver = bound.isOver();
+    if (isOver) {
+      forgetLocks();
+    }
+    return !isOver;
+  }
+
+  private void forgetLocks() {
+    bound.lockers.remove(this);
+    if (bound.isOver() && !volume.isClosed()) {
+      bound.outcome();
+      volume.losses.forgetLocks(this);
+    }
   }
 
   private <T> T call(Calls.Kind kind, Volume.Action<T> action) throws IOException {
-    return volume.call(kind, path, whileOpen(isAbandoned -> volume.core.use(action)), result -> {});
+    return call(kind, session -> session.use(action), result -> {});
   }
 
-  private <T> Calls.Task<T> whileOpen(Calls.Task<T> task) {
-    return isAbandoned -> {
-      users.readLock().lock();
-      try {
-        if (isClosed) {
-          throw new AsynchronousCloseException();
-        }
-        return task.run(isAbandoned);
-      } finally {
-        users.readLock().unlock();
+  private <T> T call(Calls.Kind kind, Volume.Task<T> task, Consumer<T> undo) throws IOException {
+    try {
+      requireNothingLost();
+    } catch (TrivetException e) {
+      throw Errnos.toException(e, path, null);
+    }
+    return volume.call(kind, path, session -> whileOpen(session, task), undo);
+  }
+
+  private <T> T whileOpen(Session session, Volume.Task<T> task)
+      throws IOException, InterruptedException {
+    users.readLock().lock();
+    try {
+      if (isClosed) {
+        throw new AsynchronousCloseException();
       }
-    };
+      if (!session.equals(bound)) {
+        session.use(this::moveTo);
+      }
+      return task.run(session);
+    } finally {
+      users.readLock().unlock();
+    }
+  }
+
+  private void requireNothingLost() {
+    Session old = bound;
+    if (loss == null && old.isOver() && !volume.isClosed()) {
+      if (hasLostWrites(old)) {
+        loss = "writes to this file may be lost";
+      } else if (heldLocks.get() > 0) {
+        loss = "the channel's locks are lost";
+      }
+    }
+    String known = loss;
+    if (known != null) {
+      throw reported(known);
+    }
+  }
+
+  private boolean hasLostWrites(Session ended) {
+    return mode.writes() && ended.outcome().lostFiles().contains(inode);
+  }
+
+  private TrivetException reported(String consequence) {
+    forgetLocks();
+    if (mode.writes()) {
+      volume.losses.forgetFile(inode);
+    }
+    return Losses.lost(consequence);
+  }
+
+  private IOException failure(String consequence) {
+    return Errnos.toException(reported(consequence), path, null);
+  }
+
+  /** Opens the file in a later session. */
+  private boolean moveTo(Session next, FileSystem files) throws IOException {
+    synchronized (moving) {
+      if (next.equals(bound)) {
+        return true;
+      }
+      if (next.isOver()) {
+        throw new Session.Ended();
+      }
+      requireNothingLost();
+      if (!isDirectory && !reopen(bound.outcome(), next, files)) {
+        loss = "the file was removed or changed meanwhile";
+        requireNothingLost();
+      }
+      bound = next;
+      if (isClosed) {
+        // The close has found the old session ended, and frees nothing.
+        discard();
+        throw new AsynchronousCloseException();
+      }
+      return true;
+    }
+  }
+
+  /**
+   * A writer of an exclusive volume relies on being the only one, so its file must be unchanged.
+   * The birth time tells a file from that of another volume which has had the same name.
+   */
+  private boolean reopen(SessionOutcome ended, Session next, FileSystem files) {
+    Attributes before = ended.openFiles().get(inode);
+    Attributes now;
+    try {
+      now = files.attributes(inode);
+    } catch (TrivetException | ErrnoException e) {
+      if (Errnos.of(e) == Errno.ENOENT || Errnos.of(e) == Errno.ESTALE) {
+        return false;
+      }
+      throw e;
+    }
+    if (before == null
+        || !Modes.isRegular(now)
+        || now.getLinks() == 0
+        || now.getBirthTimeNanos() != before.getBirthTimeNanos()) {
+      return false;
+    }
+    boolean mayChange =
+        now.getBirthTimeNanos() != 0 && (next.core.session().isShared() || !mode.writes());
+    if (!mayChange
+        && (now.getSizeBytes() != before.getSizeBytes()
+            || now.getModifyTimeNanos() != before.getModifyTimeNanos())) {
+      return false;
+    }
+    if (!files.open(inode)) {
+      next.blocks.invalidate(inode);
+    }
+    return true;
+  }
+
+  /** Runs a task in the handle's own session. Returns false if that has ended. */
+  private boolean release(Calls.Task<Boolean> task) throws IOException {
+    if (volume.isClosed()) {
+      throw new ClosedFileSystemException();
+    }
+    Session session = bound;
+    try {
+      return !session.isOver()
+          && session.call(Calls.Kind.RELEASE, System.nanoTime(), task, result -> {});
+    } catch (Session.Ended e) {
+      return false;
+    } catch (TrivetException | ErrnoException e) {
+      throw Errnos.toException(e, path, null);
+    }
   }
 
   /** As close(2). Called once. The handle and its locks are freed even if this fails. */
@@ -283,13 +482,29 @@ public final class Handle {
     isClosed = true;
     if (!mode.writes() && !hasLocked && users.writeLock().tryLock()) {
       users.writeLock().unlock();
-      try {
-        discard();
-      } catch (TrivetException | ErrnoException e) {
-        throw Errnos.toException(e, path, null);
+      discardSoon();
+      return;
+    }
+    try {
+      release(isAbandoned -> flushAndFree());
+      if (!volume.isClosed() && bound.isOver() && hasLostWrites(bound)) {
+        throw failure("writes to this file may be lost");
       }
-    } else {
-      volume.call(Calls.Kind.RELEASE, path, isAbandoned -> flushAndFree(), result -> {});
+    } finally {
+      forgetLocks();
+    }
+  }
+
+  /** A virtual thread must not take the core's lock; see {@link Inodes}. */
+  private void discardSoon() throws IOException {
+    if (Thread.currentThread().isVirtual()) {
+      Threads.execute(this::discard);
+      return;
+    }
+    try {
+      discard();
+    } catch (TrivetException | ErrnoException e) {
+      throw Errnos.toException(e, path, null);
     }
   }
 
@@ -298,7 +513,7 @@ public final class Handle {
    * that the next sync of the volume retries them or reports the failure.
    */
   public void closeIfLeaked() {
-    if (isClosed) {
+    if (isClosed || bound.isOver()) {
       return;
     }
     try {
@@ -311,7 +526,7 @@ public final class Handle {
     }
   }
 
-  private boolean flush(FileSystem files) {
+  private boolean flush(Session session, FileSystem files) {
     if (mode.writes()) {
       files.flush(inode, Futures::join);
     }
@@ -321,21 +536,22 @@ public final class Handle {
   private boolean flushAndFree() throws IOException {
     users.writeLock().lock();
     try {
-      return volume.core.use(this::flush);
+      return bound.use(this::flush);
     } finally {
       users.writeLock().unlock();
       try {
-        volume.core.unlockAll(inode, number);
+        bound.core.unlockAll(inode, number);
       } finally {
         discard();
       }
     }
   }
 
-  /** Frees the core's handle. Does not block. */
+  /** Frees the core's handle, unless it has ended with its session. Does not block. */
   void discard() {
-    if (!isDirectory) {
-      volume.core.closeFile(inode);
+    Session session = bound;
+    if (!isDirectory && !session.isOver() && !isDiscarded.getAndSet(true)) {
+      session.core.closeFile(inode);
     }
   }
 }

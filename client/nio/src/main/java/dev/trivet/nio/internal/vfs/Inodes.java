@@ -29,23 +29,44 @@ public final class Inodes {
 
   /** As {@link #attributes}, but a path below a file counts as missing. */
   public Attributes existing(String path, boolean follows) throws IOException {
-    return volume.query(path, files -> Location.ofSource(files, path, follows).existing());
+    Attributes cached = cached(path, follows);
+    return cached != null
+        ? cached
+        : volume.query(
+            path, (session, files) -> Location.ofSource(files, path, follows).existing());
   }
 
   public Attributes attributes(String path, boolean follows) throws IOException {
-    return volume.query(path, files -> Location.of(files, path, follows).existing());
+    Attributes cached = cached(path, follows);
+    return cached != null
+        ? cached
+        : volume.query(path, (session, files) -> Location.of(files, path, follows).existing());
+  }
+
+  /**
+   * Saves the two thread switches of a call; null if that is not possible. A virtual thread must
+   * not take the core's lock: if it waited for it and then got no carrier, the core's threads could
+   * stall behind it.
+   */
+  private @Nullable Attributes cached(String path, boolean follows) {
+    Session session = volume.session();
+    if (Thread.currentThread().isVirtual() || !session.isCertain()) {
+      return null;
+    }
+    Attributes found = Location.cached(session.core, path, follows);
+    return session.isCertain() && !volume.isClosed() ? found : null;
   }
 
   /** Null if the last name does not exist. A link is not followed. */
   public @Nullable Attributes find(String path) throws IOException {
     return volume.<@Nullable Attributes>query(
-        path, files -> Location.of(files, path, false).found());
+        path, (session, files) -> Location.of(files, path, false).found());
   }
 
   public String realPath(String path) throws IOException {
     return volume.query(
         path,
-        files -> {
+        (session, files) -> {
           Location at = Location.of(files, path, true);
           at.existing();
           return "/" + String.join("/", at.realNames());
@@ -68,7 +89,7 @@ public final class Inodes {
   public List<DirectoryName> list(String path, long directory, ByteString after)
       throws IOException {
     try {
-      return volume.query(path, files -> files.list(directory, after));
+      return volume.query(path, (session, files) -> files.list(directory, after));
     } catch (NoSuchFileException e) {
       return List.of();
     }
@@ -76,11 +97,11 @@ public final class Inodes {
 
   /** Takes inodes back from the mounts that own them, so that their changes are reported. */
   public void recall(String path, List<Long> numbers) throws IOException {
-    if (volume.core.session().isShared()) {
+    if (volume.session().core.session().isShared()) {
       volume.perform(
           Calls.Kind.QUERY,
           path,
-          files -> {
+          (session, files) -> {
             for (long inode : numbers) {
               SessionCalls.ifPresent(() -> files.attributes(inode));
             }
@@ -90,17 +111,17 @@ public final class Inodes {
 
   /** Changes anything but the size. A birth time is ignored if the cluster cannot store it. */
   public void set(String path, boolean follows, SetAttributes.Builder change) throws IOException {
-    if (!InodeRules.storesBirthTimes(volume.core.session().featureLevel())) {
+    if (!InodeRules.storesBirthTimes(volume.session().core.session().featureLevel())) {
       change.clearBirthTimeNanos();
     }
     volume.change(
         path,
-        files -> {
+        (session, files) -> {
           Attributes file = Location.of(files, path, follows).existing();
           if (change.hasMode() && Location.isLink(file)) {
             throw new ErrnoException(Errno.EOPNOTSUPP);
           }
-          volume.modify(
+          session.modify(
               file.getInode(),
               () -> {
                 if (change.hasUid() || change.hasGid()) {
@@ -113,7 +134,8 @@ public final class Inodes {
 
   public Xattrs xattrs(String path, boolean follows) throws IOException {
     return volume.query(
-        path, files -> files.xattrs(Location.of(files, path, follows).existing().getInode()));
+        path,
+        (session, files) -> files.xattrs(Location.of(files, path, follows).existing().getInode()));
   }
 
   /** Sets an attribute of the user namespace, or removes it if the value is null. */
@@ -121,12 +143,12 @@ public final class Inodes {
       throws IOException {
     volume.change(
         path,
-        files -> {
+        (session, files) -> {
           Attributes file = Location.of(files, path, follows).existing();
           if (!Modes.isRegular(file) && !Modes.isDirectory(file)) {
             throw new ErrnoException(Errno.EPERM);
           }
-          volume.modify(
+          session.modify(
               file.getInode(),
               () -> {
                 if (value != null) {

@@ -1,7 +1,9 @@
 package dev.trivet.nio.internal.vfs;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import static java.util.Objects.requireNonNull;
+
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,25 +18,37 @@ final class LeaseClock implements LongSupplier {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
 
-  /** The wall clock minus the monotonic one, as of the last jump. */
-  @GuardedBy("this") private long offsetNanos;
+  /**
+   * @param offsetNanos the wall clock minus the monotonic one, as of the last jump
+   */
+  private record Jumps(long offsetNanos, long skippedNanos) {}
 
-  @GuardedBy("this") private long skippedNanos;
+  /** Without a lock, because the renewals share this clock with the program's virtual threads. */
+  private final AtomicReference<Jumps> jumps;
 
   LeaseClock(LongSupplier nanoTime, LongSupplier wallMillis) {
     this.nanoTime = nanoTime;
     this.wallMillis = wallMillis;
-    this.offsetNanos = TimeUnit.MILLISECONDS.toNanos(wallMillis.getAsLong()) - nanoTime.getAsLong();
+    this.jumps = new AtomicReference<>(new Jumps(wallNanos() - nanoTime.getAsLong(), 0));
+  }
+
+  private long wallNanos() {
+    return TimeUnit.MILLISECONDS.toNanos(wallMillis.getAsLong());
   }
 
   @Override
-  public synchronized long getAsLong() {
-    long now = nanoTime.getAsLong();
-    long jump = TimeUnit.MILLISECONDS.toNanos(wallMillis.getAsLong()) - now - offsetNanos;
-    if (Math.abs(jump) > TOLERANCE_NANOS) {
-      offsetNanos += jump;
-      skippedNanos += Math.max(0, jump);
+  public long getAsLong() {
+    while (true) {
+      Jumps known = requireNonNull(jumps.get());
+      long now = nanoTime.getAsLong();
+      long jump = wallNanos() - now - known.offsetNanos();
+      if (Math.abs(jump) <= TOLERANCE_NANOS) {
+        return now + known.skippedNanos();
+      }
+      Jumps next = new Jumps(known.offsetNanos() + jump, known.skippedNanos() + Math.max(0, jump));
+      if (jumps.compareAndSet(known, next)) {
+        return now + next.skippedNanos();
+      }
     }
-    return now + skippedNanos;
   }
 }

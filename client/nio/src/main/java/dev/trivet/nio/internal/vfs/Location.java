@@ -85,6 +85,23 @@ record Location(
     }
   }
 
+  /** The file that a path without dots and followed links names; null unless all is cached. */
+  static @Nullable Attributes cached(Core core, String path, boolean followsLast) {
+    Attributes found = null;
+    for (String next : NAMES.split(path)) {
+      if (found != null && !Modes.isDirectory(found)) {
+        return null;
+      }
+      found =
+          core.lookUpCached(
+              found == null ? InodeRules.ROOT : found.getInode(), NameCodec.encode(next));
+      if (found == null) {
+        return null;
+      }
+    }
+    return found != null && followsLast && isLink(found) ? null : found;
+  }
+
   static boolean isLink(Attributes file) {
     return Modes.type(file) == Modes.SYMBOLIC_LINK;
   }

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 
 /** Creates, opens, renames and removes names, by path. Thread-safe. */
 public final class Names {
-  /** No inode has this number. Its lock serializes the renames between directories. */
+  /** No inode has this number. Its lock serializes the moves of directories to other parents. */
   private static final long RENAMES = 0;
 
   /** O_RDWR | O_EXCL. */
@@ -49,7 +49,7 @@ public final class Names {
       return volume.call(
           changes ? Calls.Kind.CHANGE : Calls.Kind.QUERY,
           path,
-          isAbandoned -> volume.core.use(files -> open(files, path, mode, permissions)),
+          live -> live.use((session, files) -> open(session, files, path, mode, permissions)),
           Handle::discard);
     } catch (FileSystemException e) {
       if (!mode.followsLinks()
@@ -62,7 +62,8 @@ public final class Names {
     }
   }
 
-  private Handle open(FileSystem files, String path, OpenMode mode, int permissions)
+  private Handle open(
+      Session session, FileSystem files, String path, OpenMode mode, int permissions)
       throws IOException {
     for (int attempt = 1; ; attempt++) {
       Location at = Location.of(files, path, mode.followsLinks());
@@ -72,11 +73,12 @@ public final class Names {
         file =
             isNew
                 ? add(
+                    session,
                     at,
                     () ->
                         files.create(
                             node(files, at, Modes.REGULAR | permissions).build(), CREATE_NEW_FLAGS))
-                : openExisting(files, at.existing(), mode);
+                : openExisting(session, files, at.existing(), mode);
       } catch (TrivetException | ErrnoException e) {
         boolean hasRaced = Errnos.of(e) == Errno.ESTALE || Errnos.of(e) == Errno.EEXIST;
         if (!hasRaced || mode.isExclusive() || attempt == MAX_OPEN_ATTEMPTS) {
@@ -84,15 +86,15 @@ public final class Names {
         }
         continue;
       }
-      Handle handle = new Handle(volume, path, file, mode);
+      Handle handle = new Handle(volume, session, path, file, mode);
       try {
         if (mode.truncates() && !isNew) {
-          handle.shrink(files, 0);
+          handle.shrink(session, files, 0);
         }
         if (mode.unlinks() && !Modes.isDirectory(file)) {
-          remove(files, at.refresh(files), path);
+          remove(session, files, at.refresh(files), path);
         }
-        handle.loadSize(files);
+        handle.loadSize(session, files);
         return handle;
       } catch (IOException | RuntimeException e) {
         handle.discard();
@@ -101,14 +103,15 @@ public final class Names {
     }
   }
 
-  private Attributes openExisting(FileSystem files, Attributes file, OpenMode mode) {
+  private static Attributes openExisting(
+      Session session, FileSystem files, Attributes file, OpenMode mode) {
     if (Location.isLink(file)) {
       throw new ErrnoException(Errnos.ELOOP);
     }
     if (mode.writes() || !Modes.isDirectory(file)) {
       Modes.requireRegular(file);
       if (!files.open(file.getInode())) {
-        volume.blocks.invalidate(file.getInode());
+        session.blocks.invalidate(file.getInode());
       }
     }
     return file;
@@ -118,18 +121,19 @@ public final class Names {
   public void make(String path, int mode, int device) throws IOException {
     volume.change(
         path,
-        files -> {
+        (session, files) -> {
           Location at = Location.of(files, path, false);
-          add(at, () -> files.make(node(files, at, mode).setDevice(device).build()));
+          add(session, at, () -> files.make(node(files, at, mode).setDevice(device).build()));
         });
   }
 
   public void makeSymbolicLink(String path, ByteString target) throws IOException {
     volume.change(
         path,
-        files -> {
+        (session, files) -> {
           Location at = Location.of(files, path, false);
           add(
+              session,
               at,
               () ->
                   files.make(
@@ -142,8 +146,9 @@ public final class Names {
   public void link(String path, String existing) throws IOException {
     volume.change(
         path,
-        files -> {
+        (session, files) -> {
           long inode = Location.of(files, existing, false).existing().getInode();
+          volume.losses.requireIntact(inode);
           Location at = Location.of(files, path, false);
           Link link =
               Link.newBuilder()
@@ -151,19 +156,19 @@ public final class Names {
                   .setParent(at.directory())
                   .setName(at.name())
                   .build();
-          add(at, () -> files.link(link));
+          add(session, at, () -> files.link(link));
         });
   }
 
-  private Attributes add(Location at, Supplier<Attributes> creation) {
+  private static Attributes add(Session session, Location at, Supplier<Attributes> creation) {
     if (at.found() != null) {
       throw new ErrnoException(Errno.EEXIST);
     }
-    return volume.exclusively(
+    return session.exclusively(
         List.of(at.directory()),
         () -> {
           Attributes made = creation.get();
-          volume.watches().renamed(List.of(at.changeTo(made.getInode())));
+          session.watches.renamed(List.of(at.changeTo(made.getInode())));
           return made;
         });
   }
@@ -184,13 +189,15 @@ public final class Names {
 
   /** Removes a file or an empty directory. */
   public void delete(String path) throws IOException {
-    volume.change(path, files -> remove(files, Location.of(files, path, false), path));
+    volume.change(
+        path, (session, files) -> remove(session, files, Location.of(files, path, false), path));
   }
 
-  private void remove(FileSystem files, Location located, String path) throws IOException {
+  private void remove(Session session, FileSystem files, Location located, String path)
+      throws IOException {
     long removed = located.existing().getInode();
     try {
-      volume.exclusively(
+      session.exclusively(
           List.of(located.directory(), removed),
           () -> {
             Location at = located.refresh(files);
@@ -199,7 +206,10 @@ public final class Names {
             } else {
               files.unlink(at.directory(), at.name());
             }
-            volume.watches().renamed(List.of(at.changeTo(0)));
+            if (at.existing().getLinks() <= 1) {
+              volume.losses.forgetFile(at.existing().getInode());
+            }
+            session.watches.renamed(List.of(at.changeTo(0)));
             return at;
           });
     } catch (TrivetException | ErrnoException e) {
@@ -217,8 +227,13 @@ public final class Names {
     volume.change(
         source,
         target,
-        files ->
-            rename(files, Location.of(files, source, false), Location.of(files, target, false), 0));
+        (session, files) ->
+            rename(
+                session,
+                files,
+                Location.of(files, source, false),
+                Location.of(files, target, false),
+                0));
   }
 
   /** As {@link java.nio.file.Files#move}. A file replaces another one atomically. */
@@ -226,7 +241,7 @@ public final class Names {
     volume.change(
         source,
         target,
-        files -> {
+        (session, files) -> {
           Location from = Location.ofSource(files, source, false);
           Attributes moved = from.existing();
           Location to = Location.of(files, target, false);
@@ -237,38 +252,51 @@ public final class Names {
           if (old != null && !replaces) {
             throw new FileAlreadyExistsException(target);
           }
+          volume.losses.requireIntact(moved.getInode());
           if (old != null && (Modes.isDirectory(old) || Modes.isDirectory(moved))) {
-            remove(files, to, target);
+            remove(session, files, to, target);
           }
-          rename(files, from, to, replaces ? 0 : NameRules.NO_REPLACE);
+          rename(session, files, from, to, replaces ? 0 : NameRules.NO_REPLACE);
         });
   }
 
-  private void rename(FileSystem files, Location source, Location target, int flags) {
-    List<Long> locked =
-        source.directory() == target.directory()
-            ? List.of(source.directory())
-            : List.of(RENAMES, source.directory(), target.directory());
-    volume.exclusively(
-        locked,
-        () -> {
-          Location from = source.refresh(files);
-          Location to = target.refresh(files);
-          NameChange added = to.changeTo(from.existing().getInode());
-          if (added.getInode() != added.getPreviousInode()) {
-            files.rename(
-                Rename.newBuilder()
-                    .setOldParent(from.directory())
-                    .setOldName(from.name())
-                    .setNewParent(to.directory())
-                    .setNewName(to.name())
-                    .setFlags(flags)
-                    .build());
-            // The core keeps a replaced file for opens that race with the rename. Ours retry.
-            volume.core.forget(added.getPreviousInode());
-            volume.watches().renamed(List.of(from.changeTo(0), added));
-          }
-          return to;
-        });
+  private void rename(Session session, FileSystem files, Location from, Location to, int flags) {
+    // A file with lost writes must not replace a complete one.
+    volume.losses.requireIntact(from.existing().getInode());
+    boolean isRenamed =
+        session.exclusively(
+            List.of(from.directory(), to.directory()),
+            () -> {
+              Location source = from.refresh(files);
+              return (from.directory() == to.directory() || !Modes.isDirectory(source.existing()))
+                  && renameLocked(session, files, source, to.refresh(files), flags);
+            });
+    if (!isRenamed) {
+      session.exclusively(
+          List.of(RENAMES, from.directory(), to.directory()),
+          () -> renameLocked(session, files, from.refresh(files), to.refresh(files), flags));
+    }
+  }
+
+  private boolean renameLocked(
+      Session session, FileSystem files, Location from, Location to, int flags) {
+    NameChange added = to.changeTo(from.existing().getInode());
+    if (added.getInode() != added.getPreviousInode()) {
+      files.rename(
+          Rename.newBuilder()
+              .setOldParent(from.directory())
+              .setOldName(from.name())
+              .setNewParent(to.directory())
+              .setNewName(to.name())
+              .setFlags(flags)
+              .build());
+      // The core keeps a replaced file for opens that race with the rename. Ours retry.
+      session.core.forget(added.getPreviousInode());
+      if (to.found() != null && to.existing().getLinks() <= 1) {
+        volume.losses.forgetFile(added.getPreviousInode());
+      }
+      session.watches.renamed(List.of(from.changeTo(0), added));
+    }
+    return true;
   }
 }

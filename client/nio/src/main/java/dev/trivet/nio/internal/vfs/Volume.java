@@ -1,10 +1,7 @@
 package dev.trivet.nio.internal.vfs;
 
-import com.google.common.util.concurrent.Striped;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import java.io.IOException;
@@ -13,64 +10,46 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.ReadOnlyFileSystemException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.locks.Lock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A volume that this process has attached to. {@link Names}, {@link Inodes} and {@link Handle} make
- * their calls through it.
- *
- * <p>As in a FUSE mount, a result or an error is returned only while the session is certainly live.
- * That is checked last, because either may be stale once the session has ended. Thread-safe.
+ * their calls through it. It outlasts its sessions: a call that has changed nothing when one ends
+ * is repeated in the next. Thread-safe.
  */
 public final class Volume {
+  interface Task<T extends @Nullable Object> {
+    T run(Session session) throws IOException, InterruptedException;
+  }
+
   interface Action<T extends @Nullable Object> {
-    T run(FileSystem files) throws IOException;
+    T run(Session session, FileSystem files) throws IOException;
   }
 
   interface Change {
-    void run(FileSystem files) throws IOException;
+    void run(Session session, FileSystem files) throws IOException;
   }
 
-  final Core core;
   final VolumeSettings settings;
-  final BlockCache blocks;
+  final Losses losses;
 
   private final String name;
-  private final Calls calls = new Calls();
-  private final Watches watches;
-  private final Striped<Lock> inodeLocks = Striped.lock(256);
-  private volatile boolean isClosed;
+  private final Watches watches = new Watches();
+  private final Sessions sessions;
 
-  private Volume(
-      String name, Core core, VolumeSettings settings, BlockCache blocks, Watches watches) {
+  private Volume(TrivetClient client, String name, VolumeSettings settings) throws IOException {
     this.name = name;
-    this.core = core;
     this.settings = settings;
-    this.blocks = blocks;
-    this.watches = watches;
+    this.losses = new Losses(name);
+    this.sessions = new Sessions(client, name, settings, watches, losses);
   }
 
   /** Opens a session on a volume or a snapshot. */
   public static Volume open(TrivetClient client, String name, VolumeSettings settings)
       throws IOException {
-    BlockCache blocks = new BlockCache();
-    Watches watches = new Watches();
     try {
-      Core core =
-          new Calls()
-              .run(
-                  Calls.Kind.QUERY,
-                  settings.timeout().plus(settings.inUseWait()),
-                  isAbandoned ->
-                      Core.start(Core.attach(client, name, settings, isAbandoned), blocks, watches),
-                  Core::close);
-      return new Volume(name, core, settings, blocks, watches);
+      return new Volume(client, name, settings);
     } catch (TrivetException | ErrnoException e) {
       throw Errnos.toException(e, name, null);
     }
@@ -80,26 +59,41 @@ public final class Volume {
     return name;
   }
 
-  /** Equal for all sessions on the same shared volume. */
+  /** Equal for all that have the same shared volume open. */
   public Object identity() {
-    return core.identity();
+    Core core = session().core;
+    return core.session().isShared() ? core.identity() : this;
   }
 
   public Watches watches() {
     return watches;
   }
 
-  public boolean isReadOnly() {
-    return core.session().isReadOnly();
+  /** The latest session, which may have ended. */
+  Session session() {
+    return sessions.current();
   }
 
-  /** Whether the session was closed or fenced. */
-  public boolean isOver() {
-    return core.session().isOver();
+  boolean isClosed() {
+    return sessions.isClosed();
+  }
+
+  public boolean isReadOnly() {
+    return session().core.session().isReadOnly();
+  }
+
+  /** Starts a new session if one is needed, and returns false if none follows. Does not block. */
+  public boolean keepOpen() {
+    return sessions.keepOpen();
+  }
+
+  /** Starts a new session if one is needed. Does not wait for the cluster. */
+  public Health health() {
+    return sessions.health();
   }
 
   public FileSystem.Usage usage() throws IOException {
-    return query(name, FileSystem::usage);
+    return query(name, (session, files) -> files.usage());
   }
 
   public void requireWritable() {
@@ -109,7 +103,7 @@ public final class Volume {
   }
 
   <T extends @Nullable Object> T query(String path, Action<T> action) throws IOException {
-    return call(Calls.Kind.QUERY, path, isAbandoned -> core.use(action), result -> {});
+    return call(Calls.Kind.QUERY, path, session -> session.use(action), result -> {});
   }
 
   void change(String path, Change change) throws IOException {
@@ -131,107 +125,52 @@ public final class Volume {
 
   void perform(Calls.Kind kind, String path, Change change) throws IOException {
     Action<Boolean> action =
-        files -> {
-          change.run(files);
+        (session, files) -> {
+          change.run(session, files);
           return true;
         };
-    call(kind, path, isAbandoned -> core.use(action), result -> {});
+    call(kind, path, session -> session.use(action), result -> {});
   }
 
-  /** As {@link Calls#run}, within the session and with the JDK's exceptions. */
-  <T extends @Nullable Object> T call(
-      Calls.Kind kind, String path, Calls.Task<T> task, Consumer<T> undo) throws IOException {
-    if (isClosed) {
+  /** As {@link Calls#run}, within a live session and with the JDK's exceptions. */
+  <T extends @Nullable Object> T call(Calls.Kind kind, String path, Task<T> task, Consumer<T> undo)
+      throws IOException {
+    long began = System.nanoTime();
+    while (true) {
+      try {
+        Session session = sessions.live(began);
+        if (kind == Calls.Kind.CHANGE) {
+          losses.requireNoLostLock();
+        }
+        T result = session.call(kind, began, isAbandoned -> task.run(session), undo);
+        if (kind == Calls.Kind.CHANGE) {
+          changed(session);
+        }
+        return result;
+      } catch (Session.Ended ignored) {
+        // The next round waits for a new session.
+      } catch (TrivetException | ErrnoException e) {
+        throw Errnos.toException(e, path, null);
+      }
+    }
+  }
+
+  private void changed(Session session) {
+    losses.changed(session);
+    if (isClosed()) {
+      // The last commit may have begun before this change.
       throw new ClosedFileSystemException();
     }
-    try {
-      T result =
-          calls.run(
-              kind,
-              settings.timeout(),
-              isAbandoned -> inSession(kind, task, undo, isAbandoned),
-              undo);
-      if (isClosed && kind == Calls.Kind.CHANGE) {
-        // The last commit may have begun before this change.
-        throw new ClosedFileSystemException();
-      }
-      return result;
-    } catch (TrivetException | ErrnoException e) {
-      throw Errnos.toException(e, path, null);
-    }
-  }
-
-  private <T extends @Nullable Object> T inSession(
-      Calls.Kind kind, Calls.Task<T> task, Consumer<T> undo, BooleanSupplier isAbandoned)
-      throws IOException, InterruptedException {
-    if (kind != Calls.Kind.RELEASE) {
-      requireCertain(isAbandoned);
-    }
-    T result;
-    try {
-      result = task.run(isAbandoned);
-    } catch (IOException | TrivetException | ErrnoException e) {
-      requireCertain(isAbandoned);
-      throw e;
-    }
-    try {
-      requireCertain(isAbandoned);
-    } catch (TrivetException e) {
-      undo.accept(result);
-      throw e;
-    }
-    return result;
-  }
-
-  private void requireCertain(BooleanSupplier isAbandoned) {
-    if (!core.session().awaitCertain(isAbandoned) || isAbandoned.getAsBoolean()) {
-      throw isOver()
-          ? ErrorCode.SESSION_EXPIRED.exception(
-              "the session has ended; close the file system and open it again")
-          : ErrorCode.OUTCOME_UNKNOWN.exception("failed to renew the session");
-    }
-  }
-
-  /** Runs an action as the only change of some inodes. Such actions must not be nested. */
-  <T extends @Nullable Object> T exclusively(List<Long> inodes, Supplier<T> action) {
-    List<Lock> taken = new ArrayList<>(inodes.size());
-    try {
-      for (Lock lock : inodeLocks.bulkGet(inodes)) {
-        // Its holder may be waiting for another mount.
-        taken.add(lock.tryLock() ? lock : Caller.await(() -> take(lock)));
-      }
-      return action.get();
-    } finally {
-      taken.forEach(Lock::unlock);
-    }
-  }
-
-  private static Lock take(Lock lock) throws InterruptedException {
-    lock.lockInterruptibly();
-    return lock;
-  }
-
-  /** Changes an inode's content or attributes, and reports that. */
-  <T extends @Nullable Object> T modify(long inode, Supplier<T> action) {
-    T result;
-    try {
-      result = exclusively(List.of(inode), action);
-    } finally {
-      blocks.invalidate(inode);
-    }
-    watches.modified(inode);
-    return result;
   }
 
   /**
    * Commits everything that was written, unless that takes longer than the limit. Ignores
-   * interrupts.
+   * interrupts. Fails if the program has not been told of a loss.
    */
   public void sync(Duration limit) throws IOException {
     try {
-      if (!isReadOnly()) {
-        calls.run(Calls.Kind.LAST_COMMIT, limit, isAbandoned -> core.syncAll(), result -> {});
-      }
+      session().sync(limit);
+      losses.requireAllReported();
     } catch (TrivetException | ErrnoException e) {
       throw Errnos.toException(e, name, null);
     }
@@ -239,7 +178,8 @@ public final class Volume {
 
   /** Commits everything and releases the volume. The session ends even if this fails. */
   public void close() throws IOException {
-    isClosed = true;
+    long began = System.nanoTime();
+    Session last = sessions.stop();
     try {
       sync(settings.timeout());
     } catch (IOException e) {
@@ -247,27 +187,11 @@ public final class Volume {
           e.getCause() instanceof TrivetException cause && !cause.code().isTransient();
       if (!isRejected) {
         // Releasing the volume would wait for the cluster again. The session lapses instead.
-        core.session().fence();
+        last.core.session().fence();
       }
       throw e;
     } finally {
-      release();
-    }
-  }
-
-  private void release() {
-    try {
-      Calls.Task<Boolean> close =
-          isAbandoned -> {
-            core.close();
-            return true;
-          };
-      new Calls().run(Calls.Kind.RELEASE, settings.timeout(), close, result -> {});
-    } catch (IOException | TrivetException e) {
-      // Nothing is left to store, and the cluster lets the session lapse.
-      core.session().fence();
-    } finally {
-      blocks.clear();
+      last.close(began);
     }
   }
 }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout of each call
  * @param inUseWait how long to wait for another mount to release the volume
  * @param uid of new files; null for that of their directory, as with {@code gid}
+ * @param reopens whether a new session follows one that has ended
  */
 public record VolumeSettings(
     String holder,
@@ -17,4 +18,5 @@ public record VolumeSettings(
     Duration inUseWait,
     @Nullable Integer uid,
     @Nullable Integer gid,
-    int umask) {}
+    int umask,
+    boolean reopens) {}

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A change of content names only an inode, so a watch of modifications remembers the names of
  * its directory. If they exceed the memory of all watches, it reports an overflow for each change
- * of an inode that it does not know. Thread-safe; no method waits for the cluster.
+ * of an inode that it does not know. Thread-safe; only {@link #reportGap} waits for the cluster.
  */
 public final class Watches {
   private static final int ENTRY_BYTES = 300;
@@ -44,6 +44,9 @@ public final class Watches {
 
     /** The directory was removed. */
     void ended();
+
+    /** A new session has begun, so changes were missed. Called without the monitor; may block. */
+    void missedChanges();
   }
 
   private record Entry(Watch watch, ByteString name) {}
@@ -117,6 +120,15 @@ public final class Watches {
         forget(watch, name);
       }
     }
+  }
+
+  /** Tells all listeners that they have missed changes. Blocks while they catch up. */
+  void reportGap() {
+    List<Listener> listeners;
+    synchronized (this) {
+      listeners = List.copyOf(byListener.keySet());
+    }
+    listeners.forEach(Listener::missedChanges);
   }
 
   /** Reports a change by another mount. */

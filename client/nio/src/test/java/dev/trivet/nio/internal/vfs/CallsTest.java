@@ -28,7 +28,7 @@ final class CallsTest {
   private final List<String> events = new CopyOnWriteArrayList<>();
 
   @Test
-  void nothingOvertakesAnAbandonedChangeAndOnlyReleasesOutliveTheirCallers() throws IOException {
+  void onlyQueriesOvertakeAnAbandonedChangeAndOnlyReleasesOutliveTheirCallers() throws IOException {
     assertThatThrownBy(
             () -> calls.run(Calls.Kind.CHANGE, SHORT, _ -> stall(), _ -> events.add("undone")))
         .hasMessageContaining("may still take effect");
@@ -37,10 +37,11 @@ final class CallsTest {
     assertThatThrownBy(() -> run(Calls.Kind.RELEASE, SHORT, "released"))
         .isInstanceOf(TrivetException.class);
 
+    run(Calls.Kind.QUERY, LONG, "query");
     outage.countDown();
-    run(Calls.Kind.QUERY, LONG, "later");
+    run(Calls.Kind.CHANGE, LONG, "later");
 
-    assertThat(events).containsExactly("stalled", "undone", "released", "later");
+    assertThat(events).containsExactly("query", "stalled", "undone", "released", "later");
   }
 
   @Test
@@ -52,7 +53,7 @@ final class CallsTest {
 
     assertThat(Thread.interrupted()).isTrue();
     outage.countDown();
-    run(Calls.Kind.QUERY, LONG, "later");
+    run(Calls.Kind.CHANGE, LONG, "later");
     assertThat(events).containsExactly("stalled", "later");
   }
 
@@ -75,6 +76,19 @@ final class CallsTest {
     }
     assertThat(failed).hasValue(excess);
     assertThat(events).hasSize(limit + 1).startsWith("unrelated");
+  }
+
+  @Test
+  void slowCallsLeaveRoomForOthers() throws IOException {
+    for (int i = 0; i < 32; i++) {
+      assertThatThrownBy(() -> calls.run(Calls.Kind.QUERY, SHORT, _ -> stall(), _ -> {}))
+          .isInstanceOf(TrivetException.class);
+    }
+
+    run(Calls.Kind.CHANGE, LONG, "unrelated");
+
+    assertThat(events).containsExactly("unrelated");
+    outage.countDown();
   }
 
   private boolean waitsInVain() {
