@@ -13,6 +13,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
@@ -94,6 +95,60 @@ final class FileCommandsIT {
 
     assertThat(succeed("ls VOLUME"))
         .matches("TYPE.*\nfile +0600 +70:0 +5 .*/file\nfile +0600 +70:0 +3 .*/kept\n");
+  }
+
+  @Test
+  void linkTargetsKeepEverySlash() throws Exception {
+    Path tree = Files.createDirectories(local.resolve("tree/sub")).resolveSibling("");
+    List<String> targets = List.of("sub/", "sub", ".//sub//", "/", "//tmp", "a+b%20", "tmp");
+    for (int i = 0; i < targets.size(); i++) {
+      new ProcessBuilder("ln", "-s", targets.get(i), tree + "/" + i).start().waitFor();
+    }
+
+    succeed("cp -r LOCAL/tree VOLUME:one");
+    succeed("cp -r VOLUME:one VOLUME:two");
+    succeed("cp -r VOLUME:two LOCAL/back");
+
+    assertThat(succeed("ls VOLUME:two")).contains("/two/0 -> sub/\n");
+    for (int i = 0; i < targets.size(); i++) {
+      assertThat(Files.readSymbolicLink(local.resolve("back/" + i))).hasToString(targets.get(i));
+    }
+  }
+
+  @Test
+  void everyListedNameCanBeTyped() throws IOException {
+    try (FileSystem files = node.open(volume)) {
+      Files.writeString(files.getPath("caf\ud83d\udca1\udce9\n"), "bytes");
+      Files.writeString(files.getPath("\udcff"), "shadowed");
+      Files.writeString(files.getPath("\\xFF"), "literal");
+    }
+
+    assertThat(succeed("ls VOLUME")).contains("/caf\ud83d\udca1\\xE9\\x0A\n").doesNotContain("?");
+    succeed("cp VOLUME:caf\ud83d\udca1\\xE9\\x0A LOCAL/bytes");
+    succeed("cp VOLUME:\\xFF LOCAL/literal");
+    succeed("rm VOLUME:caf\ud83d\udca1\\xe9\\x0a VOLUME:\\xFF");
+
+    assertThat(local.resolve("bytes")).hasContent("bytes");
+    assertThat(local.resolve("literal")).hasContent("literal");
+    assertThat(succeed("ls VOLUME -o value")).isEqualTo("/\\xFF\n");
+  }
+
+  @Test
+  @Tag("long")
+  void aReaderThatStopsEarlyEndsCatWithoutAMessage() throws Exception {
+    TestDistribution.install(local);
+    Files.write(local.resolve("large"), new byte[1 << 20]);
+    succeed("cp LOCAL/large VOLUME:");
+    String script =
+        "./trivet volume files cat $0:large --endpoints $1 | head -c1 >/dev/null; echo $PIPESTATUS";
+
+    Process shell =
+        new ProcessBuilder("bash", "-c", script, volume, node.cluster.endpoint())
+            .directory(local.toFile())
+            .redirectErrorStream(true)
+            .start();
+
+    assertThat(new String(shell.getInputStream().readAllBytes(), UTF_8)).isEqualTo("141\n");
   }
 
   @Test

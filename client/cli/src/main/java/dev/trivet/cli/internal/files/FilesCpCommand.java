@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "The source may be mounted. A target volume must be shared or not mounted.",
       "Each file appears only when it is complete. -o value prints the number of entries.",
-      "Example: trivet volume files cp -r ./site data:/www"
+      "Example: trivet volume files cp -r ./site/. data:/www"
     })
 final class FilesCpCommand implements Callable<Integer> {
   private static final String STANDARD_STREAM = "-";
@@ -78,8 +78,7 @@ final class FilesCpCommand implements Callable<Integer> {
               progress,
               keepsOwners,
               warning ->
-                  progress.print(
-                      () -> output.hint("warning: " + FilesLsCommand.printable(warning))));
+                  progress.print(() -> output.hint("warning: " + FileNames.printable(warning))));
       OpenVolumes.use(connection, volumes -> copyAll(volumes, sources, target, copy));
       summary = copy.summary();
     }

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.VolumeFile;
 import java.io.IOException;
@@ -88,14 +89,15 @@ final class FilesLsCommand implements Callable<Integer> {
           default -> "other";
         };
     return VolumeFile.newBuilder()
-        .setPath(path.toString())
+        .setPath(FileNames.asText(path.toString()))
         .setType(type)
         .setMode("%04o".formatted(mode & Modes.PERMISSION_BITS))
         .setUid((Integer) requireNonNull(all.get("uid")))
         .setGid((Integer) requireNonNull(all.get("gid")))
         .setSizeBytes((Long) requireNonNull(all.get("size")))
         .setModifiedMillis(((FileTime) requireNonNull(all.get("lastModifiedTime"))).toMillis())
-        .setLinkTarget(type.equals("link") ? Files.readSymbolicLink(path).toString() : "")
+        .setLinkTarget(
+            type.equals("link") ? FileNames.asText(NameCodec.decode(Links.read(path))) : "")
         .build();
   }
 
@@ -108,14 +110,9 @@ final class FilesLsCommand implements Callable<Integer> {
         Integer.toUnsignedString(file.getUid()) + ":" + Integer.toUnsignedString(file.getGid()),
         file.getSizeBytes(),
         Instant.ofEpochSecond(Math.floorDiv(file.getModifiedMillis(), 1000)),
-        printable(name));
+        FileNames.printable(name));
     if (++rows % PAGE_ROWS == 0) {
       table.flush(output);
     }
-  }
-
-  /** A name must not control the terminal. */
-  static String printable(String name) {
-    return name.replaceAll("\\p{Cc}", "?");
   }
 }

@@ -76,7 +76,7 @@ final class OpenVolumes implements Closeable {
   /** A path in a snapshot. For a volume that is a temporary one, which no mount notices. */
   Path forReading(FileAddress address) throws IOException {
     boolean isLive = hasSnapshots && !address.volume().contains("@");
-    return open(address.volume() + (isLive ? "@now" : "")).getPath(address.path());
+    return FileNames.resolve(open(address.volume() + (isLive ? "@now" : "")), address.path());
   }
 
   Path forWriting(FileAddress address) throws IOException {
@@ -89,7 +89,7 @@ final class OpenVolumes implements Closeable {
       throw ErrorCode.PERMISSION_DENIED.exception(
           "the volume " + address.volume() + " may only be read");
     }
-    return files.getPath(address.path());
+    return FileNames.resolve(files, address.path());
   }
 
   private FileSystem open(String name) throws IOException {
@@ -99,7 +99,8 @@ final class OpenVolumes implements Closeable {
       try {
         files =
             closer.register(
-                TrivetFileSystems.open(client, name, Map.of("holder", holder, "wait", 0)));
+                TrivetFileSystems.open(
+                    client, name, Map.of("holder", holder, "wait", 0, "reopen", false)));
       } catch (IOException e) {
         if (e.getCause() instanceof TrivetException cause) {
           throw cause;

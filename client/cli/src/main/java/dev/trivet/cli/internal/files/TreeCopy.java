@@ -195,12 +195,7 @@ final class TreeCopy {
     var _ = requireNoDirectory(target);
     Path part = temporary(target);
     try (Closeable _ = () -> Files.deleteIfExists(part)) {
-      Path content = Files.readSymbolicLink(source);
-      Path translated = target.getFileSystem().getPath(content.isAbsolute() ? "/" : "");
-      for (Path name : content) {
-        translated = namesake(translated, name);
-      }
-      Files.createSymbolicLink(part, translated);
+      Links.create(part, Links.read(source));
       if (keepsOwners) {
         copyOwner(source, part, NOFOLLOW_LINKS);
       }
