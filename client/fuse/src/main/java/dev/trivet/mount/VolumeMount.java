@@ -35,8 +35,8 @@ public final class VolumeMount implements AutoCloseable {
    *
    * <p>A child JVM serves the mount with the client's settings, so this program can use the files
    * like any others. If this program ends first, the child stores what was written and unmounts.
-   * Where no child can load the classes, as from jars inside a jar, this logs a warning and acts as
-   * {@link #openInProcess}.
+   * Jars that are inside another jar are copied to a temporary directory for it. In a runtime
+   * without a {@code java} command, this logs a warning and acts as {@link #openInProcess}.
    *
    * @param client owned by the caller, which closes it after the mount
    * @param mountpoint an existing directory
@@ -73,7 +73,7 @@ public final class VolumeMount implements AutoCloseable {
       LOG.warn(
           getMarker("VolumeMount.no-child-process"),
           "this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
-              + " a java command, and jars that are plain files",
+              + " a java command, and classes from files or jars",
           mountpoint);
       return openInProcess(client, volume, mountpoint, holder, budget, options);
     }

@@ -1,8 +1,11 @@
 package dev.trivet.mount.internal.process;
 
 import com.google.common.base.Splitter;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.CheckedJvms;
 import java.io.File;
+import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -33,19 +36,49 @@ public final class ChildJvm {
           "-Xlog:disable",
           "-Xlog:all=warning:stderr");
 
-  /** These hold the parent's agents, debugger ports and heap size. */
+  /** These hold the parent's agents, debugger ports, heap size and classes. */
   private static final Set<String> PARENTS_VARIABLES =
-      Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+      Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", CopiedClasses.VARIABLE);
 
   private ChildJvm() {}
 
-  /** Null if the runtime has no {@code java} command, or the classes are not in plain files. */
+  /**
+   * Null if the runtime has no {@code java} command, or the classes are in neither files nor jars.
+   *
+   * @throws TrivetException LOCAL_IO if jars have to be copied, and that fails
+   */
   public static @Nullable ProcessBuilder running(Class<?> main) {
     Path java = Path.of(System.getProperty("java.home", ""), "bin", "java");
-    List<String> classPath = classPath(main.getClassLoader());
-    if (!Files.isExecutable(java) || classPath.isEmpty()) {
+    if (!Files.isExecutable(java)) {
       return null;
     }
+    List<String> classPath = classPath(main.getClassLoader());
+    return classPath.isEmpty() ? onCopies(java, main) : running(java, classPath, main);
+  }
+
+  private static @Nullable ProcessBuilder onCopies(Path java, Class<?> main) {
+    ProcessBuilder builder = null;
+    try {
+      Path directory = Files.createTempDirectory("trivet-mount-");
+      try {
+        List<String> copies = CopiedClasses.copy(main.getClassLoader(), main.getName(), directory);
+        if (!copies.isEmpty()) {
+          builder = running(java, copies, main);
+          builder.environment().put(CopiedClasses.VARIABLE, directory.toString());
+        }
+        return builder;
+      } finally {
+        if (builder == null) {
+          CopiedClasses.remove(directory);
+        }
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "failed to copy the classes of the mount's process to java.io.tmpdir: " + e, e);
+    }
+  }
+
+  private static ProcessBuilder running(Path java, List<String> classPath, Class<?> main) {
     List<String> command = new ArrayList<>(List.of(java.toString()));
     command.addAll(FLAGS);
     command.addAll(CheckedJvms.inheritedFlags());

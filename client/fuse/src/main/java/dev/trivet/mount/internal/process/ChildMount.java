@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -47,6 +48,7 @@ public final class ChildMount implements ServedMount {
 
   private final Path mountpoint;
   private final Process process;
+  private final Map<String, String> environment;
   private final Thread logReader;
   private final BlockingQueue<MountReport> reports = new ArrayBlockingQueue<>(1);
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -59,7 +61,8 @@ public final class ChildMount implements ServedMount {
   /** The beginning of what the JVM has printed, which says why it failed to start. */
   private final AtomicReference<String> output = new AtomicReference<>("");
 
-  private ChildMount(Path mountpoint, Process process) {
+  private ChildMount(Path mountpoint, Process process, Map<String, String> environment) {
+    this.environment = environment;
     this.mountpoint = mountpoint;
     this.process = process;
     this.logReader = Thread.ofPlatform().name("volume-mount-log").daemon().unstarted(this::readLog);
@@ -74,8 +77,9 @@ public final class ChildMount implements ServedMount {
   public static ChildMount open(ProcessBuilder jvm, MountOrder order) {
     ChildMount mount;
     try {
-      mount = new ChildMount(Path.of(order.getMountpoint()), jvm.start());
+      mount = new ChildMount(Path.of(order.getMountpoint()), jvm.start(), jvm.environment());
     } catch (IOException e) {
+      CopiedClasses.remove(jvm.environment());
       throw ErrorCode.LOCAL_IO.exception(
           "failed to start the mount's process: " + e.getMessage(), e);
     }
@@ -147,6 +151,7 @@ public final class ChildMount implements ServedMount {
   private void finish() {
     closeInput();
     int exitCode = awaitExit();
+    CopiedClasses.remove(environment);
     Uninterruptibles.joinUninterruptibly(logReader, QUERY_TIMEOUT);
     boolean hasDied = !latest.getHasEnded();
     if (hasDied) {

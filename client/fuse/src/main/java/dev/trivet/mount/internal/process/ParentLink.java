@@ -43,7 +43,11 @@ public final class ParentLink {
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       System.err.print(Throwables.getStackTraceAsString(e));
     } finally {
-      Runtime.getRuntime().halt(exitCode);
+      try {
+        CopiedClasses.remove(System.getenv());
+      } finally {
+        Runtime.getRuntime().halt(exitCode);
+      }
     }
   }
 
