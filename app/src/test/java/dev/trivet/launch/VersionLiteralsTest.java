@@ -30,6 +30,7 @@ final class VersionLiteralsTest {
     "client/testcontainers/src/main/java/dev/trivet/testcontainers/internal/Startup.java,"
         + IMAGE_TAG,
     "deploy/helm/values.yaml," + IMAGE_TAG,
+    "client/examples/spring-boot/pom.xml,<trivet.version>(.*)</trivet.version>",
     "deploy/helm/Chart.yaml,^version: (.*)",
     "deploy/helm/Chart.yaml,^appVersion: \"(.*)\"",
     "deploy/host/trivet,^version=(\\S*)",
