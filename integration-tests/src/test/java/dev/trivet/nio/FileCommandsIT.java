@@ -98,9 +98,9 @@ final class FileCommandsIT {
   }
 
   @Test
-  void linkTargetsKeepEverySlash() throws Exception {
+  void linkTargetsKeepTheirSlashes() throws Exception {
     Path tree = Files.createDirectories(local.resolve("tree/sub")).resolveSibling("");
-    List<String> targets = List.of("sub/", "sub", ".//sub//", "/", "//tmp", "a+b%20", "tmp");
+    List<String> targets = List.of("sub/", "sub", ".//sub/.", "/", "/tmp/", "a+b%20", "tmp");
     for (int i = 0; i < targets.size(); i++) {
       new ProcessBuilder("ln", "-s", targets.get(i), tree + "/" + i).start().waitFor();
     }

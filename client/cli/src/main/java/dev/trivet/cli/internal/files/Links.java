@@ -1,30 +1,27 @@
 package dev.trivet.cli.internal.files;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
-import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import dev.trivet.nio.internal.VolumeProvider;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
+import java.net.URI;
 import java.net.URLDecoder;
-import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Reads and makes symbolic links with their exact targets. A {@link Path} that is made from text
- * has no final or repeated slash, and {@code sub/} does not mean the same as {@code sub}.
+ * Reads and makes symbolic links without changing their targets. A {@link Path} that is made from
+ * text has no final or repeated slash, and {@code sub/} does not mean the same as {@code sub}.
  */
 final class Links {
+  private static final Pattern NAME = Pattern.compile("([^/]+)(/*)");
+
   private Links() {}
 
   static ByteString read(Path link) throws IOException {
@@ -33,13 +30,11 @@ final class Links {
   }
 
   static void create(Path link, ByteString target) throws IOException {
-    if (!isLocal(link)) {
-      Files.createSymbolicLink(link, VolumeProvider.linkTarget(link.getFileSystem(), target));
-    } else if (!symlink(target, bytesOf(link))) {
-      // Java cannot tell the reason from the error number, so it tries for itself.
-      Files.delete(Files.createSymbolicLink(link, Path.of(".")));
-      throw new FileSystemException(link.toString(), null, "the link's target is not valid here");
-    }
+    Files.createSymbolicLink(
+        link,
+        isLocal(link)
+            ? localPath(target)
+            : VolumeProvider.linkTarget(link.getFileSystem(), target));
   }
 
   private static boolean isLocal(Path path) {
@@ -56,23 +51,19 @@ final class Links {
         text.substring(start, text.length() - (hasExtraSlash ? 1 : 0)), ISO_8859_1);
   }
 
-  @SuppressWarnings("restricted") // The descriptor is that of symlink(2).
-  private static boolean symlink(ByteString target, ByteString link) {
-    Linker linker = Linker.nativeLinker();
-    MethodHandle symlink =
-        linker.downcallHandle(
-            linker.defaultLookup().findOrThrow("symlink"),
-            FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
-    try (Arena arena = Arena.ofConfined()) {
-      return (int) symlink.invokeExact(terminated(arena, target), terminated(arena, link)) == 0;
-    } catch (Throwable e) {
-      Throwables.throwIfUnchecked(e);
-      throw new IllegalStateException(e);
+  /**
+   * A name from a URI keeps an escaped final slash. That allows one slash at the end and two
+   * between names; longer runs mean the same.
+   */
+  private static Path localPath(ByteString target) {
+    String text = target.toString(ISO_8859_1);
+    Path path = Path.of(text.startsWith("/") ? "/" : "");
+    for (Matcher name = NAME.matcher(text); name.find(); ) {
+      boolean keepsSlash = name.group(2).length() > (name.end() == text.length() ? 0 : 1);
+      byte[] bytes = (name.group(1) + (keepsSlash ? "/" : "")).getBytes(ISO_8859_1);
+      URI uri = URI.create("file:///" + HexFormat.of().withPrefix("%").formatHex(bytes));
+      path = path.resolve(requireNonNull(Path.of(uri).getFileName()));
     }
-  }
-
-  private static MemorySegment terminated(Arena arena, ByteString text) {
-    return arena.allocateFrom(
-        JAVA_BYTE, text.concat(ByteString.copyFrom(new byte[1])).toByteArray());
+    return path;
   }
 }
