@@ -41,8 +41,10 @@ function figure(cell, format,    text) {
   return count[cell] < run_count ? text ", " count[cell] " of " run_count " runs" : text
 }
 
-function ratio(first, other) {
-  return count[first] && median(other) > 0 ? sprintf("%.2f", median(first) / median(other)) : "-"
+function ratio(first, other,    quotient) {
+  if (!count[first] || median(other) <= 0) return "-"
+  quotient = median(first) / median(other)
+  return sprintf(quotient < 0.1 ? "%.3f" : "%.2f", quotient)
 }
 
 function add_ratio(first, other) {

@@ -88,16 +88,16 @@ start_ceph() {
   for n in 0 1 2; do
     read -r uuid </proc/sys/kernel/random/uuid
     ceph osd new "$uuid" "$n"
-    ceph-osd -i "$n" --mkfs --osd-uuid "$uuid" --no-mon-config &
+    ceph-osd -i "$n" --mkfs --osd-uuid "$uuid" --no-mon-config 2>&1 &
     formatters+=($!)
   done
-  for pool in metadata data; do ceph osd pool create "$pool" 16; done
+  for pool in metadata data; do ceph osd pool create "$pool" 16 2>&1; done
   for n in 0 1 2; do
     wait "${formatters[n]}"
     start_server 1 "ceph-osd$n" ceph-osd -f -i "$n"
     server_pids[ceph]+=,$!
   done
-  ceph fs new bench metadata data
+  ceph fs new bench metadata data 2>&1
   start_server 1 ceph-mds ceph-mds -f -i a
   server_pids[ceph]+=,$!
   await "Ceph's metadata server" has_active_ceph

@@ -41,6 +41,7 @@ public enum ForeignProgram {
   OPENSSL("openssl", "openssl"),
   PATRONI("patroni", "patroni"),
   PATRONICTL("patronictl", "patroni"),
+  PHP_CGI("php-cgi", "php-cgi"),
   PROMETHEUS("prometheus", "prometheus"),
   PROMTOOL("promtool", "prometheus"),
   PSQL("psql", "postgresql-15"),
