@@ -92,7 +92,8 @@ final class SpringBootExampleIT {
       awaitUploads(second);
       first.signal("CONT");
       awaitUploads(first, second);
-      assertThat(first.health()).contains("\"status\":\"UP\"").doesNotContain("\"reopenings\":0");
+      await().until(() -> first.get("/actuator/health").statusCode() == 200);
+      assertThat(first.health()).containsPattern("\"reopenings\":[1-9]");
       first.assertServes(second);
 
       first.terminate();
