@@ -134,7 +134,7 @@ public final class OpenFile extends BufferedFile {
     if (isOwned) {
       inode.update(each -> each.setModifyTimeNanos(now).setChangeTimeNanos(now));
     }
-    if (isFull() || buffer.dirty().writtenBytes() >= owner.layerBytes()) {
+    if (isFull()) {
       seal();
     }
     report();

@@ -74,10 +74,6 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
     this.budget = budget;
   }
 
-  long layerBytes() {
-    return budget.layerBytes();
-  }
-
   public boolean isOpen(Inode inode) {
     OpenFile file = find(inode.number());
     return file != null && file.handles > 0;

@@ -20,21 +20,17 @@ import org.jspecify.annotations.Nullable;
 public final class WriteMemory {
   private static final long LARGEST_BYTES = 64 << 20;
   private static final int HEAP_PARTS = 4;
-  private static final int LAYERS = 8;
 
   private final long limitBytes;
   private final LongConsumer observer;
   private final BooleanSupplier hasOuterRoom;
-  private final long layerBytes;
   private final AtomicLong heldBytes = new AtomicLong();
 
   public WriteMemory(long limitBytes) {
-    this(limitBytes, Long.MAX_VALUE, bytes -> {}, () -> true);
+    this(limitBytes, bytes -> {}, () -> true);
   }
 
-  private WriteMemory(
-      long limitBytes, long layerBytes, LongConsumer observer, BooleanSupplier hasOuterRoom) {
-    this.layerBytes = layerBytes;
+  private WriteMemory(long limitBytes, LongConsumer observer, BooleanSupplier hasOuterRoom) {
     this.limitBytes = limitBytes;
     this.observer = observer;
     this.hasOuterRoom = hasOuterRoom;
@@ -42,26 +38,12 @@ public final class WriteMemory {
 
   /** A budget that is part of one which the caller keeps. */
   public static WriteMemory within(LongConsumer add, BooleanSupplier hasRoom) {
-    return new WriteMemory(ofHeap().limitBytes, Long.MAX_VALUE, add, hasRoom);
+    return new WriteMemory(ofHeap().limitBytes, add, hasRoom);
   }
 
   /** For all mounts of this process together: a part of its heap. */
   public static WriteMemory ofHeap() {
     return new WriteMemory(Math.min(LARGEST_BYTES, Runtime.getRuntime().maxMemory() / HEAP_PARTS));
-  }
-
-  /**
-   * As {@link #ofHeap}, for a heap that may be small. A file's half of it holds several layers, so
-   * the writer fills one while others are uploaded.
-   */
-  public static WriteMemory ofHeapWithSmallLayers() {
-    long limit = ofHeap().limitBytes;
-    return new WriteMemory(limit, limit / LAYERS, bytes -> {}, () -> true);
-  }
-
-  /** The size at which a layer is uploaded, unless it is full before. */
-  long layerBytes() {
-    return layerBytes;
   }
 
   /** Reserves bytes, or releases them if the number is negative. */

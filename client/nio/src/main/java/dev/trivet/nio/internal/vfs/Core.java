@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Core {
   private static final Logger LOG = LoggerFactory.getLogger(Core.class);
-  private static final WriteMemory WRITE_MEMORY = WriteMemory.ofHeapWithSmallLayers();
+  private static final WriteMemory WRITE_MEMORY = WriteMemory.ofHeap();
 
   private record SharedVolume(long clusterId, long volumeId) {}
 

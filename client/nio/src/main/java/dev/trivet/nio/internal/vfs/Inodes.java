@@ -50,7 +50,7 @@ public final class Inodes {
    */
   private @Nullable Attributes cached(String path, boolean follows) {
     Session session = volume.session();
-    if (Thread.currentThread().isVirtual() || !session.isCertain()) {
+    if (Thread.currentThread().isVirtual()) {
       return null;
     }
     Attributes found = Location.cached(session.core, path, follows);
