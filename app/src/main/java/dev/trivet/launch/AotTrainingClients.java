@@ -11,9 +11,11 @@ import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.WatchCreateRequest;
+import dev.trivet.proto.log.Sharing;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,6 +49,7 @@ public final class AotTrainingClients {
   private static final long NANOS_PER_SECOND = 1_000_000_000;
   private static final String BUCKET = "rehearsal";
   private static final String VOLUME = "database";
+  private static final String SHARED_VOLUME = "site";
 
   private AotTrainingClients() {}
 
@@ -77,6 +80,21 @@ public final class AotTrainingClients {
           Duration.ofSeconds(seconds).dividedBy(5));
     }
     mount(TrivetClient.builder(endpoints), Duration.ofSeconds(seconds).dividedBy(2));
+    share(TrivetClient.builder(endpoints), Duration.ofSeconds(seconds).dividedBy(2));
+  }
+
+  private static void share(TrivetClient.Builder cluster, Duration duration) throws IOException {
+    try (TrivetClient client = cluster.deadline(Duration.ofSeconds(30)).connect()) {
+      CreateVolumeRequest.Builder volume = CreateVolumeRequest.newBuilder().setName(SHARED_VOLUME);
+      var _ =
+          client
+              .volumes()
+              .create(volume.setShared(true).setSharing(Sharing.SHARING_DELEGATED).build());
+      System.out.println(
+          "the shared mounts made "
+              + SharedTraining.run(client, SHARED_VOLUME, duration)
+              + " updates");
+    }
   }
 
   private static void mount(TrivetClient.Builder cluster, Duration duration) throws IOException {

@@ -7,6 +7,7 @@ import dev.trivet.api.ApiCluster;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
+import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,6 +32,25 @@ final class MountTrainingIT {
               () ->
                   assertThat(client.volumes().get("database").getUsedBytes())
                       .isEqualTo((9 << 20) + 8192));
+    }
+  }
+
+  @Test
+  void theTrainingOfSharedMountsUpdatesAFileInTurn() throws IOException {
+    try (ApiCluster cluster = new ApiCluster(List.of(TokenKind.SIMPLE));
+        TrivetClient client = TestClients.connect(List.of(cluster.endpoints()))) {
+      var _ = cluster.leader().replica.propose(FeatureLevel.raiseTo(FeatureLevel.HIGHEST)).join();
+      var _ =
+          client
+              .volumes()
+              .create(CreateVolumeRequest.newBuilder().setName("site").setShared(true).build());
+
+      long updates = SharedTraining.run(client, "site", Duration.ZERO);
+
+      assertThat(updates).isEqualTo(2);
+      await()
+          .untilAsserted(
+              () -> assertThat(client.volumes().get("site").getUsedBytes()).isEqualTo(512));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.mount.kernel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -52,6 +53,15 @@ public final class SimulatedKernel implements AutoCloseable {
     send(Opcode.LOOKUP, ROOT, putName(body(), name));
     send(Opcode.CREATE, ROOT, putName(body().putInt(O_RDWR).putInt(0644).putLong(0), name));
     return new Handle(request.replyLong(0), request.replyLong(ENTRY_BYTES));
+  }
+
+  /** Opens a file that exists. */
+  @Internal
+  public Handle open(String name) throws IOException {
+    send(Opcode.LOOKUP, ROOT, putName(body(), name));
+    long inode = request.replyLong(0);
+    send(Opcode.OPEN, inode, body().putInt(O_RDWR).putInt(0));
+    return new Handle(inode, request.replyLong(0));
   }
 
   /** Writes up to 1 MiB of arbitrary bytes. */
