@@ -19,6 +19,8 @@ public enum ForeignProgram {
   CEPH_OSD("ceph-osd", "ceph-osd"),
   CHROMEDRIVER("chromedriver", "chromium-driver"),
   CHROMIUM("chromium", "chromium"),
+  COMPOSE("docker-compose5", "docker-compose=5", Source.CONDA_FORGE),
+  COMPOSE_1("/usr/bin/docker-compose", "docker-compose"),
   CURL("curl", "curl"),
   DOCKERD("dockerd", "docker.io"),
   DOCKER_REGISTRY("docker-registry", "docker-registry"),

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       SwarmInstallCommand.class,
       SwarmStatusCommand.class,
+      SwarmAdoptCommand.class,
       SwarmDrillCommand.class,
       SwarmUpgradeCommand.class,
       RepositoryServiceCommand.Backup.class,

@@ -1,0 +1,177 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.archive.VolumeExport;
+import dev.trivet.archive.VolumeImport;
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.adopt.Adoption;
+import dev.trivet.swarm.internal.adopt.Archives;
+import dev.trivet.swarm.internal.compose.ComposeProject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "adopt",
+    description = "Move a Compose project or a stack, with its data, onto Trivet volumes.",
+    footer = {
+      "",
+      "Run it as root on the server with the data, which it only reads.",
+      "Example: trivet swarm adopt /srv/blog"
+    })
+final class SwarmAdoptCommand implements Callable<Integer> {
+  @Parameters(
+      paramLabel = "PATH",
+      arity = "0..*",
+      description = "The project's directory or files (default: .).")
+  private List<Path> paths = List.of();
+
+  @Option(names = "--project-name", paramLabel = "NAME", description = "As for Compose.")
+  private String projectName = "";
+
+  @Option(names = "--env-file", paramLabel = "FILE", description = "As for Compose.")
+  private List<Path> variableFiles = List.of();
+
+  @Option(names = "--profile", paramLabel = "NAME", description = "As for Compose.")
+  private List<String> profiles = List.of();
+
+  @Option(
+      names = "--from-stack",
+      paramLabel = "NAME",
+      description = "The files are deployed as this stack.")
+  private String oldStack = "";
+
+  @Option(
+      names = "--stack",
+      paramLabel = "NAME",
+      description = "The new stack (default: the project's name).")
+  private String stack = "";
+
+  @Option(
+      names = "--stack-file",
+      paramLabel = "FILE",
+      description = "Write this, not STACK.stack.yml.")
+  private @Nullable Path stackFile;
+
+  @Option(
+      names = "--keep-local",
+      paramLabel = "SOURCE",
+      description = "Leave this volume or path on its server.")
+  private List<String> keptLocal = List.of();
+
+  @Option(names = "--dry-run", description = "Only show the plan and write the stack file.")
+  private boolean isDryRun;
+
+  @Mixin private final Confirmation confirmation = new Confirmation();
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    Adoption.Request request =
+        new Adoption.Request(
+            source(), stack.strip(), stackFile == null ? null : absolute(stackFile), keptLocal);
+    try (Session session = swarm.open(output, login, isDryRun)) {
+      Adoption.Result result = Adoption.run(session.internal(), request, new Tar(), new Terminal());
+      Json json =
+          Json.object()
+              .put("stack", result.stack())
+              .put("stack_file", result.stackFile())
+              .put("deploy_command", result.deployCommand())
+              .put("way_back", result.wayBack());
+      output.show(
+          () -> SwarmOptions.message(json), () -> List.of(result.stack()), () -> print(result));
+      return 0;
+    }
+  }
+
+  private ComposeProject.Source source() {
+    List<Path> given =
+        (paths.isEmpty() ? List.of(Path.of(".")) : paths)
+            .stream().map(SwarmAdoptCommand::absolute).toList();
+    boolean isDirectory = given.size() == 1 && Files.isDirectory(given.getFirst());
+    for (Path path : given) {
+      if (!isDirectory && !Files.isRegularFile(path)) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            path + " is not a file; give one directory, or the project's files");
+      }
+    }
+    List<String> options = new ArrayList<>();
+    variableFiles.forEach(file -> options.add("--env-file=" + absolute(file)));
+    profiles.forEach(profile -> options.add("--profile=" + profile));
+    boolean isStack = !oldStack.isBlank();
+    if (isStack && (isDirectory || !options.isEmpty() || !(projectName + stack).isBlank())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--from-stack needs the stack's files, and excludes --stack and the options of Compose");
+    }
+    return new ComposeProject.Source(
+        isDirectory ? given.getFirst() : absolute(given.getFirst().resolveSibling(".")),
+        isDirectory ? List.of() : given,
+        (isStack ? oldStack : projectName).strip(),
+        options,
+        isStack);
+  }
+
+  private static Path absolute(Path path) {
+    return path.toAbsolutePath().normalize();
+  }
+
+  private void print(Adoption.Result result) {
+    if (isDryRun) {
+      output.line("dry run: nothing but the stack's files was written");
+      return;
+    }
+    output.line("The stack " + result.stack() + " runs. The old data is unchanged.");
+    output.line("");
+    output.line("To deploy changes to its file:");
+    output.line("  " + result.deployCommand());
+    output.line("To go back to the old data, without what was written since:");
+    result.wayBack().forEach(command -> output.line("  " + command));
+    output.line("Next, try a failover with 'trivet swarm drill SERVICE'.");
+  }
+
+  private final class Terminal implements Adoption.User {
+    @Override
+    public void show(String line) {
+      output.hint(line);
+    }
+
+    @Override
+    public void confirm(String question) {
+      confirmation.require(question);
+    }
+  }
+
+  private final class Tar implements Archives {
+    @Override
+    public void importVolume(TrivetClient client, String volume, InputStream tar)
+        throws IOException {
+      var _ = VolumeImport.read(client, volume, tar, this::warn);
+    }
+
+    @Override
+    public long exportVolume(TrivetClient client, String volume, OutputStream tar)
+        throws IOException {
+      return VolumeExport.write(client, volume, tar, this::warn).getEntries();
+    }
+
+    private void warn(String warning) {
+      output.hint("warning: " + warning);
+    }
+  }
+}

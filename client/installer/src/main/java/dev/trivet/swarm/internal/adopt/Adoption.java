@@ -1,0 +1,342 @@
+package dev.trivet.swarm.internal.adopt;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.Credentials;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.Users;
+import dev.trivet.swarm.internal.compose.ComposeProject;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The steps of {@code trivet swarm adopt}. Whatever can fail early comes before the downtime. */
+public final class Adoption {
+  /**
+   * What to adopt.
+   *
+   * @param stack empty for the project's name
+   * @param stackFile null for STACK.stack.yml in the project's directory
+   */
+  public record Request(
+      ComposeProject.Source source,
+      String stack,
+      @Nullable Path stackFile,
+      List<String> keptLocal) {}
+
+  /** The adopted stack, and the commands that undo the adoption. */
+  public record Result(String stack, Path stackFile, String deployCommand, List<String> wayBack) {}
+
+  /** The person who runs the command. */
+  public interface User {
+    void show(String line);
+
+    /** Returns only if the user agrees. */
+    void confirm(String question);
+  }
+
+  private final SwarmSession session;
+  private final Steps progress;
+  private final Daemon daemon;
+  private final Request request;
+  private final Deployment deployment;
+  private final ComposeProject project;
+  private final StackFile file;
+  private final String stack;
+  private final OldContainers old;
+  private final String nodeId;
+
+  private Adoption(
+      SwarmSession session, Request request, Deployment deployment, ComposeProject project) {
+    this.session = session;
+    this.progress = session.progress();
+    this.daemon = session.manager();
+    this.request = request;
+    this.deployment = deployment;
+    this.project = project;
+    this.stack = request.stack().isEmpty() ? project.name() : request.stack();
+    this.file =
+        new StackFile(
+            Objects.requireNonNullElse(
+                request.stackFile(), project.directory().resolve(stack + ".stack.yml")),
+            stack);
+    this.old = new OldContainers(session, project);
+    this.nodeId = daemon.get("/info").text("Swarm", "NodeID");
+  }
+
+  /** A dry run ends once the stack file is written. */
+  public static Result run(SwarmSession session, Request request, Archives archives, User user) {
+    if (!(session.options().manager() instanceof DaemonAddress.Unix)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the command reads the data from the disk, so run it on the server that has it, not through ssh://");
+    }
+    Deployment deployment = Deployment.require(session);
+    ComposeProject.Source source = request.source();
+    if (source.name().isEmpty()) {
+      source =
+          source.named(OldContainers.projectIn(session.manager(), source.directory()).orElse(""));
+    }
+    ComposeProject project = ComposeProject.resolve(source, environmentOf(session));
+    Adoption adoption = new Adoption(session, request, deployment, project);
+    adoption.checkName();
+    return session.progress().isDryRun()
+        ? adoption.run(archives, user)
+        : RunLock.hold(adoption.stack, () -> adoption.run(archives, user));
+  }
+
+  private static Map<String, String> environmentOf(SwarmSession session) {
+    return Map.of("DOCKER_HOST", session.options().manager().toString(), "DOCKER_CONTEXT", "");
+  }
+
+  private Result run(Archives archives, User user) {
+    Optional<Checkpoint> earlier = readCheckpoint();
+    List<Container> containers = old.find();
+    Result result =
+        new Result(
+            stack,
+            file.path(),
+            file.deployCommand(),
+            old.wayBack(stack, request.source().files(), containers));
+    if (earlier.isPresent() && isDeployed(earlier.get())) {
+      if (!project.isStack()) {
+        failOn(
+            containers.stream()
+                .filter(Container::isRunning)
+                .map(
+                    each ->
+                        each.name()
+                            + " runs beside the stack; stop it, or run 'docker stack rm "
+                            + stack
+                            + "'")
+                .toList());
+      }
+      user.show("The data is copied. Only the deployment of " + stack + " is unfinished.");
+      if (!progress.isDryRun()) {
+        withWayBack(result, user, this::deploy);
+      }
+      return result;
+    }
+    requireStack(earlier.isPresent());
+    Set<String> jobs =
+        earlier.map(Checkpoint::jobs).orElseGet(() -> OldContainers.jobsAmong(containers));
+    Plan plan =
+        Planner.plan(
+            project,
+            inventory(containers, jobs),
+            new Planner.Choices(stack, file.path(), request.keptLocal()));
+    List<Container> stopped = old.toStop(plan, containers);
+    present(plan, stopped, user);
+    try (ClusterConnection cluster =
+        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment))) {
+      String owner = cluster.logIn() ? driverUser() : "";
+      NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress);
+      Checkpoint checkpoint = claimVolumes(plan, earlier, jobs, volumes);
+      if (!progress.isDryRun()) {
+        user.confirm(
+            "Stop %s, copy its data and deploy the stack %s?".formatted(project.name(), stack));
+        file.check(environmentOf(session)); // The user may have edited it meanwhile.
+        Images.copy(session, deployment.usableServers(), plan.localImages());
+        Images.pull(session, deployment.usableServers(), plan.registryImages());
+        withWayBack(
+            result,
+            user,
+            () -> {
+              checkpoint.write(daemon, stack);
+              old.stop(old.toStop(plan, old.find()));
+              plan.volumes()
+                  .forEach(volume -> volumes.fill(volume, checkpoint.mayBeInUse(), owner));
+              failOn(old.otherWriters(plan, List.of()));
+              checkpoint.inUse().write(daemon, stack);
+              deploy();
+            });
+      }
+    }
+    return result;
+  }
+
+  private String origin() {
+    return "the %s %s on the server %s"
+        .formatted(project.isStack() ? "stack" : "project", project.name(), nodeId);
+  }
+
+  private void checkName() {
+    if (!stack.matches("[a-zA-Z0-9][\\w-]{0,29}")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "'%s' cannot be the stack's name; give --stack up to 30 letters, digits, '-' and '_'"
+              .formatted(stack));
+    }
+    if (Set.of(Deployment.STACK, Deployment.DRIVER_STACK).contains(stack)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("the stack " + stack + " is Trivet's own");
+    }
+  }
+
+  private Optional<Checkpoint> readCheckpoint() {
+    Optional<Checkpoint> checkpoint = Checkpoint.read(daemon, stack);
+    if (checkpoint.isPresent() && !checkpoint.get().origin().equals(origin())) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "the adoption of %s as the stack %s is unfinished; finish it, or run 'docker config rm %s'"
+              .formatted(checkpoint.get().origin(), stack, Checkpoint.nameOf(stack)));
+    }
+    return checkpoint;
+  }
+
+  private boolean isDeployed(Checkpoint checkpoint) {
+    return checkpoint.mayBeInUse()
+        && OldContainers.servicesOf(session, stack).stream()
+            .flatMap(service -> service.container().list("Mounts").stream())
+            .anyMatch(mount -> checkpoint.volumes().contains(mount.text("Source")));
+  }
+
+  private void requireStack(boolean isResumed) {
+    boolean exists = !OldContainers.servicesOf(session, stack).isEmpty();
+    if (project.isStack() && !exists) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "there is no stack " + stack + "; see 'docker stack ls'");
+    }
+    if (!project.isStack() && exists && !isResumed) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "the stack %s exists already; adopt it with --from-stack, or choose another name with --stack"
+              .formatted(stack));
+    }
+  }
+
+  private Inventory inventory(List<Container> containers, Set<String> jobs) {
+    Map<String, Json> volumes = new HashMap<>();
+    daemon
+        .get("/volumes")
+        .list("Volumes")
+        .forEach(volume -> volumes.put(volume.text("Name"), volume));
+    Set<String> networks = new HashSet<>();
+    long mtu = Networks.DEFAULT_MTU;
+    for (Json network : daemon.get("/networks?" + Daemon.filter("scope", "swarm")).list()) {
+      networks.add(network.text("Name"));
+      if (network.text("Labels", OldContainers.STACK_LABEL).equals(Deployment.STACK)
+          && network.has("Options", Networks.MTU_OPTION)) {
+        mtu = network.number("Options", Networks.MTU_OPTION);
+      }
+    }
+    Set<Long> ports =
+        deployment.anyNode().json().list("Spec", "EndpointSpec", "Ports").stream()
+            .map(port -> port.number("PublishedPort"))
+            .collect(Collectors.toSet());
+    return new Inventory(
+        containers,
+        jobs,
+        old.elsewhere(nodeId),
+        volumes,
+        name ->
+            Optional.of(name)
+                .filter(each -> each.matches("\\w[\\w.:/@-]*"))
+                .map(each -> daemon.find("/images/" + each + "/json")),
+        new Inventory.Swarm(
+            daemon.get("/nodes/" + nodeId).text("Description", "Hostname"), networks, mtu, ports));
+  }
+
+  /** Shows the plan, writes its files, and fails unless it can be carried out. */
+  private void present(Plan plan, List<Container> stopped, User user) {
+    Consumer<String> show = user::show;
+    section(show, "Mounts", plan.mounts());
+    section(
+        show, "Images that are copied to every server", List.copyOf(plan.localImages().keySet()));
+    section(show, "What changes", plan.notes());
+    failOn(plan.obstacles());
+    boolean hasEdits = file.write(plan);
+    section(
+        show,
+        hasEdits ? "Files, with your edits" : "Files",
+        List.of(
+            file.path().toString(), file.variables() + ", with the values from the environment"));
+    file.check(environmentOf(session));
+    if (!plan.mismatches().isEmpty()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "this server differs from the files. Give the name, files and variables that %s was started with, or start it again from these:\n  %s"
+              .formatted(project.name(), String.join("\n  ", plan.mismatches())));
+    }
+    failOn(old.otherWriters(plan, stopped));
+    failOn(
+        deployment.servers().stream()
+            .filter(SwarmNode::isUsable)
+            .filter(
+                server -> !server.hasVolumeDriver(Deployment.DRIVER) && server.id().equals(nodeId))
+            .map(server -> server.hostname() + " has no volume driver; see 'trivet swarm status'")
+            .toList());
+    VolumeCopy.requireTar();
+    section(
+        show,
+        "Data to copy while the containers are stopped",
+        plan.volumes().stream()
+            .map(volume -> volume.name() + ": " + VolumeCopy.measure(NewVolumes.sourceOf(volume)))
+            .toList());
+  }
+
+  private static void section(Consumer<String> show, String title, List<String> lines) {
+    if (!lines.isEmpty()) {
+      show.accept(title + ":");
+      lines.forEach(line -> show.accept("  " + line));
+      show.accept("");
+    }
+  }
+
+  private void failOn(List<String> obstacles) {
+    if (!obstacles.isEmpty()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "cannot adopt " + project.name() + ":\n  " + String.join("\n  ", obstacles));
+    }
+  }
+
+  private String driverUser() {
+    Service agent = deployment.agent();
+    String user = agent == null ? "" : agent.variable("TRIVET_USER");
+    return user.isEmpty() ? Users.DRIVER : user;
+  }
+
+  /** Returns the checkpoint to write before anything changes. */
+  private Checkpoint claimVolumes(
+      Plan plan, Optional<Checkpoint> earlier, Set<String> jobs, NewVolumes volumes) {
+    Set<String> claimed = new HashSet<>(earlier.map(Checkpoint::volumes).orElse(Set.of()));
+    List<String> existing =
+        plan.volumes().stream().map(Plan.Volume::name).filter(volumes::exists).toList();
+    failOn(
+        existing.stream()
+            .filter(name -> !claimed.contains(name))
+            .map(
+                name ->
+                    "the volume %1$s exists already; run 'trivet volume rm %1$s', or choose another name with --stack"
+                        .formatted(name))
+            .toList());
+    plan.volumes().forEach(volume -> claimed.add(volume.name()));
+    return new Checkpoint(
+        origin(), claimed, jobs, !existing.isEmpty() && earlier.orElseThrow().mayBeInUse());
+  }
+
+  /** The way back is shown first, so that it is on the screen however the command ends. */
+  private static void withWayBack(Result result, User user, Runnable steps) {
+    section(
+        user::show,
+        "If the command is interrupted, run it again. To go back to the old data instead",
+        result.wayBack());
+    steps.run();
+  }
+
+  private void deploy() {
+    progress.change("deploy the stack " + stack, () -> file.deploy(environmentOf(session)));
+    progress.await("the services run", new Rollout(session, stack)::problems);
+    old.removeHolders();
+    Checkpoint.remove(daemon, stack);
+  }
+}

@@ -1,0 +1,78 @@
+package dev.trivet.swarm.internal.adopt;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * How far an unfinished adoption has come. It is the label of a swarm config, because a label can
+ * be changed in one step.
+ *
+ * @param origin the server and the project that are adopted
+ * @param volumes those that the adoption has created, or is about to
+ * @param jobs see {@link Inventory}; once all containers are stopped, Docker no longer tells
+ * @param mayBeInUse whether the deployment has begun, so that the volumes may hold the newest data
+ */
+record Checkpoint(String origin, Set<String> volumes, Set<String> jobs, boolean mayBeInUse) {
+  private static final String LABEL = "trivet.adopt";
+
+  static String nameOf(String stack) {
+    return "trivet-adopt-" + stack;
+  }
+
+  static Optional<Checkpoint> read(Daemon manager, String stack) {
+    return find(manager, stack)
+        .map(config -> Json.parse(config.text("Spec", "Labels", LABEL)))
+        .map(
+            state ->
+                new Checkpoint(
+                    state.text("origin"),
+                    Set.copyOf(state.texts("volumes")),
+                    Set.copyOf(state.texts("jobs")),
+                    state.flag("may_be_in_use")));
+  }
+
+  Checkpoint inUse() {
+    return new Checkpoint(origin, volumes, jobs, true);
+  }
+
+  void write(Daemon manager, String stack) {
+    Json state =
+        Json.of(
+            Map.of(
+                "origin", origin, "volumes", volumes, "jobs", jobs, "may_be_in_use", mayBeInUse));
+    Json spec =
+        Json.object()
+            .put("Name", nameOf(stack))
+            .put("Labels", Map.of(LABEL, state.toString()))
+            .put(
+                "Data",
+                Base64.getEncoder()
+                    .encodeToString("An unfinished 'trivet swarm adopt'.".getBytes(UTF_8)));
+    String path =
+        find(manager, stack)
+            .map(
+                old ->
+                    "/configs/%s/update?version=%d"
+                        .formatted(old.text("ID"), old.number("Version", "Index")))
+            .orElse("/configs/create");
+    manager.require("POST", path, spec);
+  }
+
+  static void remove(Daemon manager, String stack) {
+    find(manager, stack).ifPresent(config -> manager.delete("/configs/" + config.text("ID")));
+  }
+
+  private static Optional<Json> find(Daemon manager, String stack) {
+    List<Json> configs = manager.get("/configs?" + Daemon.filter("label", LABEL)).list();
+    return configs.stream()
+        .filter(each -> each.text("Spec", "Name").equals(nameOf(stack)))
+        .findFirst();
+  }
+}

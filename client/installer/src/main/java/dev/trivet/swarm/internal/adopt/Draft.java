@@ -1,0 +1,54 @@
+package dev.trivet.swarm.internal.adopt;
+
+import dev.trivet.swarm.docker.Json;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One service on its way into the stack file. */
+final class Draft {
+  final String name;
+
+  /** As Compose resolved it. */
+  final Json source;
+
+  final Json target = Json.object();
+  final List<Container> containers;
+
+  /** As Docker inspects it; empty if this server does not have it. */
+  Json image = Json.object();
+
+  /** Whether its data keeps it on one server. */
+  boolean isPinned;
+
+  Draft(String name, Json source, List<Container> containers) {
+    this.name = name;
+    this.source = source;
+    this.containers = containers;
+  }
+
+  boolean isGlobal() {
+    return source.text("deploy", "mode").equals("global");
+  }
+
+  /** Includes those that {@code --scale} has added. */
+  long replicas() {
+    long declared =
+        source.has("deploy", "replicas")
+            ? source.number("deploy", "replicas")
+            : source.has("scale") ? source.number("scale") : 1;
+    return Math.max(declared, containers.size());
+  }
+
+  /** Adds an item to a list of the target, unless it is there. */
+  void append(Object item, String... path) {
+    List<Json> items = new ArrayList<>(target.list(path));
+    if (!items.contains(Json.of(item))) {
+      items.add(Json.of(item));
+    }
+    Json parent = target;
+    for (int i = 0; i < path.length - 1; i++) {
+      parent = parent.child(path[i]);
+    }
+    parent.put(path[path.length - 1], items);
+  }
+}

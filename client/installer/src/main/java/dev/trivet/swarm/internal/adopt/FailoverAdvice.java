@@ -1,0 +1,213 @@
+package dev.trivet.swarm.internal.adopt;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.compose.ComposeProject;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Applies the manual's advice on failovers to a service, as {@code deploy/examples} does. Only this
+ * class knows which services are databases.
+ */
+final class FailoverAdvice {
+  private static final Pattern VERSION = Pattern.compile(":(\\d{1,3})(?:\\.(\\d{1,3}))?[^/]*$");
+  private static final Pattern DATABASE_FILE =
+      Pattern.compile("PG_VERSION|ibdata1|WiredTiger|.*\\.(sqlite3?|db-wal)");
+  private static final Pattern PIN = Pattern.compile("\\s*node\\.(hostname|id)\\s*==.*");
+
+  /** Known by the last part of the image's name, or by a variable that the official image sets. */
+  private enum Database {
+    POSTGRES("postgres(ql)?|postgis|pgvector|pgvecto-rs|timescaledb(-ha)?", "PG_MAJOR"),
+    MARIADB("mariadb", "MARIADB_VERSION"),
+    MYSQL("mysql(-server)?|percona(-server)?", "MYSQL_MAJOR"),
+    MONGODB("mongo(db)?", "MONGO_MAJOR"),
+    REDIS("redis|valkey", "REDIS_VERSION");
+
+    private final String images;
+    private final String variable;
+
+    Database(String images, String variable) {
+      this.images = images;
+      this.variable = variable;
+    }
+  }
+
+  private final ComposeProject project;
+  private final Inventory inventory;
+  private final Findings findings;
+
+  FailoverAdvice(ComposeProject project, Inventory inventory, Findings findings) {
+    this.project = project;
+    this.inventory = inventory;
+    this.findings = findings;
+  }
+
+  private static String imageNameOf(Json service) {
+    return service
+        .text("image")
+        .replaceFirst("@.*", "")
+        .replaceFirst(".*/", "")
+        .replaceFirst(":.*", "");
+  }
+
+  private static Optional<Database> databaseOf(Json service, Json image) {
+    Map<String, String> variables = Settings.entries(image.at("Config", "Env"));
+    return Stream.of(Database.values())
+        .filter(
+            each ->
+                imageNameOf(service).matches(each.images) || variables.containsKey(each.variable))
+        .findFirst();
+  }
+
+  /** For a service as Compose resolved it. */
+  static boolean isDatabase(Json service) {
+    return databaseOf(service, Json.object()).isPresent();
+  }
+
+  /** Whether the service is a database, and writes its files to this volume of the stack. */
+  static boolean keepsDatabaseIn(Draft service, String key) {
+    return databaseOf(service.source, service.image).isPresent()
+        && service.target.list("volumes").stream()
+            .map(Mount::parse)
+            .filter(mount -> mount.source().equals(key) && !mount.isReadOnly())
+            .anyMatch(mount -> mount.target().matches("/(var/lib|data|bitnami|config)(/.*)?"));
+  }
+
+  /** Also finds the SQLite database of an application, if it is near the top of the directory. */
+  static boolean hasDatabaseFiles(Path directory) {
+    try (Stream<Path> files = Files.walk(directory, 2)) {
+      return files.anyMatch(
+          file -> DATABASE_FILE.matcher(String.valueOf(file.getFileName())).matches());
+    } catch (IOException | UncheckedIOException _) {
+      return false; // The copy reports a directory that it cannot read.
+    }
+  }
+
+  /**
+   * Changes the service.
+   *
+   * @param volumes its new volumes
+   * @param overlays the keys of its overlay networks
+   * @return a service to add to the stack for it
+   */
+  Optional<Json> apply(Draft service, List<Plan.Volume> volumes, List<String> overlays) {
+    Json deploy = service.target.child("deploy");
+    if (!project.isStack() && !overlays.isEmpty() && !deploy.has("endpoint_mode")) {
+      deploy.put("endpoint_mode", "dnsrr");
+    }
+    if (!project.isStack()
+        && imageNameOf(service.source).matches("nginx.*|haproxy")
+        && project.services().size() > 1) {
+      findings.note(
+          "%s: a service has a new address after each start, so a proxy must look up its name again: docs/how-to/adopt.md#after-the-move",
+          service.name);
+    }
+    restartQuickly(service);
+    if (volumes.stream().anyMatch(volume -> !volume.isShared())) {
+      // The volume has one mount at a time.
+      deploy.child("update_config").put("order", "stop-first");
+      deploy.child("rollback_config").put("order", "stop-first");
+    }
+    if (!volumes.isEmpty() && !service.isPinned) {
+      unpin(service);
+    }
+    Optional<Database> database = databaseOf(service.source, service.image);
+    if (database.isEmpty() || volumes.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!service.target.has("stop_grace_period")) {
+      service.target.put("stop_grace_period", "30s");
+    }
+    checkFlushMethod(service, database.get());
+    return service.isPinned || overlays.isEmpty()
+        ? Optional.empty()
+        : Optional.of(keepNetwork(service, overlays));
+  }
+
+  private void restartQuickly(Draft service) {
+    Json policy = service.target.child("deploy", "restart_policy");
+    if (!policy.has("condition")) {
+      boolean isJob = !project.isStack() && isJob(service);
+      policy.put("condition", isJob ? "on-failure" : "any");
+      if (isJob) {
+        findings.note("%s: it counts as a job, which starts again only if it fails", service.name);
+      }
+    }
+    if (!policy.has("delay")) {
+      policy.put("delay", "1s");
+    }
+  }
+
+  private boolean isJob(Draft service) {
+    boolean isAwaited =
+        project.services().values().stream()
+            .map(other -> other.text("depends_on", service.name, "condition"))
+            .anyMatch("service_completed_successfully"::equals);
+    return isAwaited
+        || (inventory.jobs().contains(service.name)
+            && !service.source.text("restart").matches("always|unless-stopped"));
+  }
+
+  private void unpin(Draft service) {
+    Json placement = service.target.at("deploy", "placement");
+    List<String> constraints = placement.texts("constraints");
+    for (String constraint : constraints) {
+      findings.note(
+          "%s: the constraint '%s' %s",
+          service.name,
+          constraint,
+          PIN.matcher(constraint).matches()
+              ? "is removed, so that it can move"
+              : "stays, and limits where it can move");
+    }
+    if (!constraints.isEmpty()) {
+      placement.put(
+          "constraints", constraints.stream().filter(PIN.asMatchPredicate().negate()).toList());
+    }
+  }
+
+  private void checkFlushMethod(Draft service, Database database) {
+    Matcher tag = VERSION.matcher(service.source.text("image").replaceFirst("@.*", ""));
+    if ((database == Database.MARIADB || database == Database.MYSQL)
+        && tag.find()
+        && tag.group(2) != null
+        && !service.source.at("command").toString().contains("O_DIRECT")) {
+      int[] version = {Integer.parseInt(tag.group(1)), Integer.parseInt(tag.group(2))};
+      int[] firstSafe = database == Database.MARIADB ? new int[] {10, 6} : new int[] {8, 4};
+      if (Arrays.compare(version, firstSafe) < 0) {
+        findings.note(
+            "%s: set innodb_flush_method=O_DIRECT, which is not this version's default: docs/reference/volumes-and-blobs.md#durability-of-files",
+            service.name);
+      }
+    }
+  }
+
+  /** An idle container on every server, which then has the image and is on the networks. */
+  private static Json keepNetwork(Draft service, List<String> overlays) {
+    Json idle =
+        Json.object()
+            .put("image", service.target.text("image"))
+            .put("entrypoint", List.of("sleep", "2147483647"))
+            .put("user", "65534")
+            .put("stop_signal", "SIGKILL")
+            .put("healthcheck", Map.of("disable", true))
+            .put("networks", overlays);
+    List<Json> mounts =
+        service.image.fields("Config", "Volumes").keySet().stream()
+            .map(target -> Mount.tmpfs(target, ""))
+            .toList();
+    if (!mounts.isEmpty()) {
+      idle.put("volumes", mounts);
+    }
+    return idle.put("deploy", Json.object().put("mode", "global").put("endpoint_mode", "dnsrr"));
+  }
+}

@@ -1,0 +1,278 @@
+package dev.trivet.swarm.internal.adopt;
+
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.compose.ComposeProject;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds and stops the containers of a project or stack on this server.
+ *
+ * <p>Swarm removes a stopped task's container with its anonymous volumes. So each task is first
+ * given a <em>holder</em>: a container with the same image, variables and mounts that never starts.
+ * It keeps those volumes, and stands in for the task when an adoption is resumed.
+ */
+final class OldContainers {
+  static final String STACK_LABEL = "com.docker.stack.namespace";
+  private static final String PROJECT_LABEL = "com.docker.compose.project";
+  private static final String HOLDER_LABEL = "trivet.adopt.stack";
+  private static final String HELD_LABEL = "trivet.adopt.service";
+  private static final long DATABASE_STOP_SECONDS = 60;
+
+  private final SwarmSession session;
+  private final Daemon daemon;
+  private final ComposeProject project;
+
+  OldContainers(SwarmSession session, ComposeProject project) {
+    this.session = session;
+    this.daemon = session.manager();
+    this.project = project;
+  }
+
+  /** The name under which Compose has started the project in this directory. */
+  static Optional<String> projectIn(Daemon daemon, Path directory) {
+    List<String> names =
+        labelled(daemon, PROJECT_LABEL + ".working_dir=" + directory).stream()
+            .map(container -> container.text("Labels", PROJECT_LABEL))
+            .distinct()
+            .toList();
+    return names.size() == 1 ? Optional.of(names.getFirst()) : Optional.empty();
+  }
+
+  private static List<Json> labelled(Daemon daemon, String label) {
+    return daemon.get("/containers/json?all=1&" + Daemon.filter("label", label)).list();
+  }
+
+  List<Container> find() {
+    List<Container> found = new ArrayList<>();
+    if (project.isStack()) {
+      for (Json task : labelled(daemon, STACK_LABEL + "=" + project.name())) {
+        if (task.text("State").equals("running")) {
+          String service = task.text("Labels", "com.docker.swarm.service.name");
+          found.add(inspect(task, service.replaceFirst("^" + project.name() + "_", "")));
+        }
+      }
+      for (Json holder : labelled(daemon, HOLDER_LABEL + "=" + project.name())) {
+        String service = holder.text("Labels", HELD_LABEL);
+        if (found.stream().noneMatch(container -> container.service().equals(service))) {
+          found.add(inspect(holder, service));
+        }
+      }
+    } else {
+      // A container inherits the project's label from an image that Compose has built.
+      labelled(daemon, PROJECT_LABEL + "=" + project.name()).stream()
+          .filter(each -> each.text("Labels", "com.docker.compose.oneoff").equals("False"))
+          .forEach(
+              each -> found.add(inspect(each, each.text("Labels", "com.docker.compose.service"))));
+    }
+    found.sort(Comparator.comparing(Container::name));
+    return found;
+  }
+
+  private Container inspect(Json summary, String service) {
+    return new Container(service, daemon.get("/containers/" + summary.text("Id") + "/json"));
+  }
+
+  /** The services that have ended by themselves while others go on running. */
+  static Set<String> jobsAmong(List<Container> containers) {
+    boolean isUp = containers.stream().anyMatch(Container::isRunning);
+    return containers.stream()
+        .filter(each -> isUp && each.json().text("State", "Status").equals("exited"))
+        .filter(each -> each.json().number("State", "ExitCode") == 0)
+        .map(Container::service)
+        .collect(Collectors.toSet());
+  }
+
+  /** See {@link Inventory}. */
+  Map<String, String> elsewhere(String nodeId) {
+    Map<String, String> hostnames =
+        session.swarm().nodes().stream()
+            .collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname));
+    Map<String, String> servers = new HashMap<>();
+    for (Service service :
+        project.isStack() ? servicesOf(session, project.name()) : List.<Service>of()) {
+      List<Task> tasks = session.swarm().tasks(service);
+      tasks.stream()
+          .filter(task -> task.isWanted() || task.equals(tasks.getFirst()))
+          .filter(task -> !task.nodeId().isEmpty() && !task.nodeId().equals(nodeId))
+          .forEach(
+              task ->
+                  servers.put(
+                      service.name().substring(project.name().length() + 1),
+                      hostnames.getOrDefault(task.nodeId(), task.nodeId())));
+    }
+    return servers;
+  }
+
+  static List<Service> servicesOf(SwarmSession session, String stack) {
+    return session.swarm().services().stream()
+        .filter(service -> service.json().text("Spec", "Labels", STACK_LABEL).equals(stack))
+        .toList();
+  }
+
+  /** The running containers, other than these, that can write to a directory which is copied. */
+  List<String> otherWriters(Plan plan, List<Container> own) {
+    List<String> problems = new ArrayList<>();
+    for (Json other : daemon.get("/containers/json").list()) {
+      if (own.stream().anyMatch(container -> container.id().equals(other.text("Id")))) {
+        continue;
+      }
+      for (Json mount : other.list("Mounts")) {
+        Path path = Path.of(mount.text("Source"));
+        for (Plan.Volume volume : plan.volumes()) {
+          Path source = volume.source();
+          if (source != null
+              && mount.flag("RW")
+              && ((path.isAbsolute() && Storage.real(path).startsWith(Storage.real(source)))
+                  || (mount.has("Name")
+                      && source.endsWith(Path.of(mount.text("Name"), "_data"))))) {
+            problems.add(
+                "the container %s also writes to %s; stop it, or use --keep-local"
+                    .formatted(String.join(" ", other.texts("Names")).replace("/", ""), source));
+          }
+        }
+      }
+    }
+    return problems;
+  }
+
+  /** Those of a stack that have no data to copy go on running until it is deployed. */
+  List<Container> toStop(Plan plan, List<Container> containers) {
+    return containers.stream()
+        .filter(each -> project.services().containsKey(each.service()))
+        .filter(
+            each ->
+                !project.isStack()
+                    || plan.volumes().stream()
+                        .anyMatch(volume -> volume.services().contains(each.service())))
+        .sorted(Comparator.comparing(this::isDatabase))
+        .toList();
+  }
+
+  private boolean isDatabase(Container container) {
+    return FailoverAdvice.isDatabase(project.model().at("services", container.service()));
+  }
+
+  void stop(List<Container> containers) {
+    if (project.isStack()) {
+      containers.stream().filter(Container::isRunning).forEach(this::hold);
+      containers.stream().map(Container::service).distinct().forEach(this::stopService);
+    } else {
+      containers.forEach(this::stopContainer);
+    }
+  }
+
+  private void stopContainer(Container container) {
+    String path = "/containers/" + container.id();
+    if (container.json().text("HostConfig", "RestartPolicy", "Name").equals("always")) {
+      // Otherwise it would start again with Docker, beside the stack.
+      daemon.post(
+          path + "/update", Json.of(Map.of("RestartPolicy", Map.of("Name", "unless-stopped"))));
+    }
+    if (container.isRunning()) {
+      long configured = container.json().number("Config", "StopTimeout");
+      String query =
+          isDatabase(container) && configured < DATABASE_STOP_SECONDS
+              ? "?t=" + DATABASE_STOP_SECONDS
+              : "";
+      try (Daemon patient =
+          new Daemon(daemon.address(), Duration.ofMinutes(3).plusSeconds(configured))) {
+        session
+            .progress()
+            .change(
+                "stop " + container.name(),
+                () -> patient.require("POST", path + "/stop" + query, null));
+      }
+    }
+  }
+
+  private void hold(Container task) {
+    String name = Checkpoint.nameOf(project.name()) + "." + task.service();
+    daemon.delete("/containers/" + name);
+    daemon.post(
+        "/containers/create?name=" + name,
+        Json.object()
+            .put("Image", task.json().text("Image"))
+            .put("Entrypoint", List.of("never-started"))
+            .put("Env", task.json().at("Config", "Env"))
+            .put("Labels", Map.of(HOLDER_LABEL, project.name(), HELD_LABEL, task.service()))
+            .put(
+                "HostConfig",
+                Json.object().put("NetworkMode", "none").put("VolumesFrom", List.of(task.id()))));
+  }
+
+  private void stopService(String service) {
+    String name = project.name() + "_" + service;
+    session
+        .progress()
+        .change(
+            "stop " + name,
+            () ->
+                session
+                    .swarm()
+                    .update(
+                        name,
+                        old -> old.json().child("Spec", "Mode", "Replicated").put("Replicas", 0)));
+    session
+        .progress()
+        .await(
+            name + " has stopped",
+            () ->
+                labelled(daemon, "com.docker.swarm.service.name=" + name).stream()
+                    .map(left -> "its container is " + left.text("State"))
+                    .toList());
+  }
+
+  /** Their volumes stay. */
+  void removeHolders() {
+    labelled(daemon, HOLDER_LABEL + "=" + project.name())
+        .forEach(holder -> daemon.delete("/containers/" + holder.text("Id")));
+  }
+
+  /** The commands that start the old containers on the old data. */
+  List<String> wayBack(String stack, List<Path> files, List<Container> containers) {
+    if (project.isStack()) {
+      String options =
+          files.stream().map(file -> "-c " + Names.quote(file)).collect(Collectors.joining(" "));
+      return List.of("docker stack deploy %s %s".formatted(options, stack));
+    }
+    List<String> commands = new ArrayList<>(List.of("docker stack rm " + stack));
+    List<Container> own =
+        containers.stream().filter(each -> project.services().containsKey(each.service())).toList();
+    if (own.isEmpty()) {
+      commands.add("docker compose up -d    # in " + project.directory());
+      return commands;
+    }
+    commands.add(
+        "while docker ps -qf label=%s=%s | grep -q .; do sleep 1; done"
+            .formatted(STACK_LABEL, stack));
+    commands.add("docker start " + namesOf(own));
+    List<Container> always =
+        own.stream()
+            .filter(
+                each ->
+                    project.model().text("services", each.service(), "restart").equals("always"))
+            .toList();
+    if (!always.isEmpty()) {
+      commands.add("docker update --restart always " + namesOf(always));
+    }
+    return commands;
+  }
+
+  private static String namesOf(List<Container> containers) {
+    return containers.stream().map(Container::name).collect(Collectors.joining(" "));
+  }
+}

@@ -1,0 +1,59 @@
+package dev.trivet.swarm.internal.adopt;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.internal.SwarmSession;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Watches the services of a stack that was just deployed. */
+final class Rollout {
+  /** Without a health check, a task that is about to crash also counts as running. */
+  private static final Duration STABLE = Duration.ofSeconds(5);
+
+  private final SwarmSession session;
+  private final String stack;
+  private final Map<String, Long> runningSince = new HashMap<>();
+
+  Rollout(SwarmSession session, String stack) {
+    this.session = session;
+    this.stack = stack;
+  }
+
+  /** Empty once every service runs, or as a job has ended. */
+  List<String> problems() {
+    return OldContainers.servicesOf(session, stack).stream().flatMap(this::problemOf).toList();
+  }
+
+  private Stream<String> problemOf(Service service) {
+    List<Task> tasks = session.swarm().tasks(service).stream().filter(service::isCurrent).toList();
+    boolean isJob =
+        !service.json().text("Spec", "TaskTemplate", "RestartPolicy", "Condition").matches("|any");
+    long now = System.nanoTime();
+    List<Task> ready = new ArrayList<>();
+    for (Task task : tasks) {
+      if ((isJob && task.state().equals("complete"))
+          || (task.isRunning()
+              && now - runningSince.computeIfAbsent(task.id(), _ -> now) >= STABLE.toNanos())) {
+        ready.add(task);
+      }
+    }
+    Json mode = service.json().at("Spec", "Mode");
+    long wanted =
+        mode.has("Replicated")
+            ? mode.number("Replicated", "Replicas")
+            : Math.max(1, tasks.stream().filter(Task::isWanted).count());
+    if (ready.size() >= wanted) {
+      return Stream.of();
+    }
+    Optional<Task> telling =
+        tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
+    return Stream.of(service.name() + " is " + telling.map(Task::describe).orElse("not scheduled"));
+  }
+}

@@ -1,0 +1,204 @@
+package dev.trivet.swarm.internal.adopt;
+
+import com.google.common.io.CountingInputStream;
+import com.google.common.io.CountingOutputStream;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.Modes;
+import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.compose.Program;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Copies a directory into a volume, and compares the two. GNU tar reads the directory, because
+ * Docker's own archives lack holes, extended attributes and ACLs.
+ */
+final class VolumeCopy {
+  private static final long REPORT_SECONDS = 5;
+
+  /** TAR_OPTIONS could exclude files, or even remove them. */
+  private static final Map<String, String> VARIABLES = Map.of("TAR_OPTIONS", "", "LC_ALL", "C");
+
+  private final TrivetClient client;
+  private final Archives archives;
+  private final Steps progress;
+
+  /** Of a directory tree, with its root and without sockets. */
+  record Size(long entries, long bytes) {
+    @Override
+    public String toString() {
+      return "%d %s, %s".formatted(entries - 1, entries == 2 ? "file" : "files", mebibytes(bytes));
+    }
+  }
+
+  VolumeCopy(TrivetClient client, Archives archives, Steps progress) {
+    this.client = client;
+    this.archives = archives;
+    this.progress = progress;
+  }
+
+  static void requireTar() {
+    if (!Program.run(List.of("tar", "--version"), Path.of("/"), VARIABLES)
+        .output()
+        .contains("GNU tar")) {
+      throw ErrorCode.CHECK_FAILED.exception("GNU tar is not installed, and must read the data");
+    }
+  }
+
+  /**
+   * Measures a directory, which may be in use.
+   *
+   * @throws TrivetException LOCAL_IO if a part of it cannot be read
+   */
+  static Size measure(Path directory) {
+    try {
+      Measurement measurement = new Measurement();
+      Files.walkFileTree(directory.toRealPath(), measurement);
+      return new Size(measurement.entries, measurement.bytes);
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot read all of %s; run the command as root on its server: %s"
+              .formatted(directory, e),
+          e);
+    }
+  }
+
+  private static final class Measurement extends SimpleFileVisitor<Path> {
+    long entries;
+    long bytes;
+
+    @Override
+    public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+      entries++;
+      return FileVisitResult.CONTINUE;
+    }
+
+    @Override
+    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+      if (attributes.isRegularFile()) {
+        if (!Files.isReadable(file) && Files.exists(file)) {
+          throw new AccessDeniedException(file.toString());
+        }
+        bytes += attributes.size();
+      }
+      entries += attributes.isOther() && isSocket(file) ? 0 : 1;
+      return FileVisitResult.CONTINUE;
+    }
+
+    @Override
+    public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
+      if (failure instanceof NoSuchFileException) {
+        return FileVisitResult.CONTINUE; // The running application has removed it.
+      }
+      throw failure;
+    }
+
+    private static boolean isSocket(Path file) throws IOException {
+      int mode = (Integer) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+      return (mode & Modes.TYPE_BITS) == Modes.SOCKET;
+    }
+  }
+
+  /** Fills an empty volume. */
+  void copy(Path directory, String volume) {
+    Size size = measure(directory);
+    progress.say("copy %s (%s) to %s".formatted(directory, size, volume));
+    List<String> command =
+        List.of(
+            "tar",
+            "--create",
+            "--file=-",
+            "--format=posix",
+            "--numeric-owner",
+            "--sparse",
+            "--xattrs",
+            "--xattrs-exclude=security.selinux",
+            "--acls",
+            ".");
+    try (Program tar = Program.start(command, directory, VARIABLES)) {
+      CountingInputStream archive = new CountingInputStream(tar.output());
+      try (var _ = report("copied", archive::getCount, size)) {
+        archives.importVolume(client, volume, archive);
+      }
+      if (tar.awaitExit() != 0) {
+        throw new IOException(tar.errors());
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot copy %s: %s".formatted(directory, e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Reads the volume back, and compares every file's content, type, owner and mode, and the times
+   * of regular files.
+   *
+   * @return the first difference
+   */
+  Optional<String> compare(Path directory, String volume) {
+    Size size = measure(directory);
+    progress.say("compare %s with %s".formatted(volume, directory));
+    // Tar reports differences on standard output, which nothing reads while it is fed.
+    List<String> command =
+        List.of("sh", "-c", "exec tar --compare --file=- --numeric-owner --ignore-zeros >&2");
+    try (Program tar = Program.start(command, directory, VARIABLES)) {
+      long entries;
+      try (CountingOutputStream archive = new CountingOutputStream(tar.input());
+          var _ = report("compared", archive::getCount, size)) {
+        entries = archives.exportVolume(client, volume, archive);
+      }
+      if (tar.awaitExit() != 0) {
+        return Optional.of(tar.errors().lines().findFirst().orElse("tar failed"));
+      }
+      return entries == size.entries()
+          ? Optional.empty()
+          : Optional.of(
+              "the volume has %d files, and the directory %d"
+                  .formatted(entries - 1, size.entries() - 1));
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot compare %s: %s".formatted(directory, e.getMessage()), e);
+    }
+  }
+
+  /** Reports until it is closed. The count is read without a lock, so it may lag. */
+  private ScheduledExecutorService report(String verb, LongSupplier bytes, Size size) {
+    ScheduledExecutorService timer =
+        Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("copy-progress").factory());
+    var _ =
+        timer.scheduleWithFixedDelay(
+            () ->
+                progress.say(
+                    "%s %s of %s"
+                        .formatted(
+                            verb,
+                            mebibytes(Math.min(bytes.getAsLong(), size.bytes())),
+                            mebibytes(size.bytes()))),
+            REPORT_SECONDS,
+            REPORT_SECONDS,
+            TimeUnit.SECONDS);
+    return timer;
+  }
+
+  private static String mebibytes(long bytes) {
+    return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
+  }
+}

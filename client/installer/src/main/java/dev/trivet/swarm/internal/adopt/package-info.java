@@ -1,0 +1,17 @@
+/**
+ * {@code trivet swarm adopt}: moves a Compose project or a stack, with its local data, onto Trivet
+ * volumes.
+ *
+ * <p>{@link dev.trivet.swarm.internal.adopt.Adoption} has the steps. {@link
+ * dev.trivet.swarm.internal.adopt.Planner} changes nothing: it makes a {@link
+ * dev.trivet.swarm.internal.adopt.Plan} from the resolved files and an {@link
+ * dev.trivet.swarm.internal.adopt.Inventory} of the server. It accounts for every setting and
+ * mount: each is kept, translated, named in a note, or an obstacle.
+ *
+ * <p>The old data and files are only read. A Trivet volume is overwritten only while the {@code
+ * Checkpoint} says that no service has used it, and even then it goes to the trash.
+ */
+@NullMarked
+package dev.trivet.swarm.internal.adopt;
+
+import org.jspecify.annotations.NullMarked;

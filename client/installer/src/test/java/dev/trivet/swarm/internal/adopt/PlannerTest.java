@@ -1,0 +1,385 @@
+package dev.trivet.swarm.internal.adopt;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.compose.ComposeProject;
+import dev.trivet.swarm.internal.compose.Literals;
+import dev.trivet.swarm.internal.compose.YamlText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Plans from resolved projects. ComposeVersionsIT has those of the real tools. */
+final class PlannerTest {
+  private static final String ID = "sha256:" + "ab".repeat(32);
+  private static final String ANONYMOUS = "c".repeat(64);
+
+  private final Path directory;
+  private final List<Container> containers = new ArrayList<>();
+  private final Map<String, Json> volumes = new HashMap<>();
+  private final Map<String, Json> images = new HashMap<>();
+  private final Map<String, String> elsewhere = new HashMap<>();
+  private final List<Json> written = new ArrayList<>();
+  private boolean isStack;
+
+  PlannerTest(@TempDir Path directory) {
+    this.directory = directory;
+  }
+
+  @Test
+  void everyKindOfLocalDataGetsAVolume() throws IOException {
+    Files.createDirectory(directory.resolve("uploads"));
+    localVolume("blog_data");
+    localVolume(ANONYMOUS);
+    container(
+        "app",
+        """
+        Mounts:
+          - {Name: blog_data, Destination: /data}
+          - {Source: DIR/uploads, Destination: /uploads}
+          - {Source: /etc/localtime, Destination: /etc/localtime}
+          - {Name: %s, Destination: /cache}
+        """
+            .formatted(ANONYMOUS));
+
+    Plan plan =
+        plan(
+            "services: {app: {image: app, volumes: ['data:/data', 'DIR/uploads:/uploads/', '/etc/localtime:/etc/localtime:ro']}}");
+
+    assertThat(plan.volumes())
+        .containsExactly(
+            new Plan.Volume("blog-data", directory.resolve("blog_data"), false, Set.of("app")),
+            new Plan.Volume("blog-uploads", directory.resolve("uploads"), false, Set.of("app")),
+            new Plan.Volume("blog-app-cache", directory.resolve(ANONYMOUS), false, Set.of("app")));
+    assertThat(plan.document().at("services", "app", "volumes"))
+        .isEqualTo(
+            yaml(
+                """
+                - data:/data
+                - {type: volume, source: uploads, target: /uploads, volume: {nocopy: true}}
+                - /etc/localtime:/etc/localtime:ro
+                - app-cache:/cache
+                """));
+    assertThat(plan.mounts()).hasSize(4);
+    assertThat(plan.mismatches()).isEmpty();
+    assertThat(plan.obstacles()).isEmpty();
+  }
+
+  @Test
+  void aNewVolumeNeverHasTheNameOfALocalOne() {
+    localVolume("blog-data");
+
+    Plan plan =
+        plan(
+            "{services: {app: {image: app, volumes: ['data:/data']}}, volumes: {data: {name: blog-data}}}");
+
+    assertThat(plan.document().at("volumes"))
+        .isEqualTo(yaml("data: {driver: trivet, name: blog-data.2}"));
+  }
+
+  @Test
+  void aDirectoryOutsideTheProjectIsNamedByItsEnd() {
+    Plan plan =
+        plan(
+            "services: {app: {image: app, volumes: ['/nowhere/docker-volumes/gallery/photos:/p']}}");
+
+    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog-gallery-photos");
+  }
+
+  @Test
+  void aContainerThatDiffersFromTheFilesIsReportedWithoutItsValues() {
+    localVolume("blog_data");
+    container(
+        "app",
+        """
+        Config: {Env: [PASSWORD=hunter2, TOKEN=hunter3]}
+        Mounts: [{Source: /srv/real, Destination: /data}, {Name: extra, Destination: /extra}]
+        """);
+    container("worker", "State: {Running: true}");
+
+    Plan plan =
+        plan(
+            "services: {app: {image: app, volumes: ['data:/data'], environment: {PASSWORD: '', TOKEN: null}}}");
+
+    assertThat(plan.mismatches())
+        .containsExactly(
+            "app: its container has another value for PASSWORD",
+            "app: its container has another value for TOKEN",
+            "app: its container does not have blog_data at /data",
+            "app: its container has extra at /extra, and the files do not",
+            "worker: it runs, but is not in the files; name its file or --profile, or stop it");
+  }
+
+  @Test
+  void dataThatIsNotOnThisServerIsReported() {
+    assertThat(plan("services: {app: {image: app, volumes: ['data:/data']}}").mismatches())
+        .contains("app: blog_data does not exist on this server");
+  }
+
+  @Test
+  void aValueFromTheEnvironmentStaysOutEvenIfItEqualsAnotherWord() {
+    written.add(
+        yaml(
+            """
+            services:
+              app:
+                image: shop
+                environment: [USER=shop, "PASSWORD=${PASSWORD}", PRICE=5$$]
+                command: serve -u shop -p ${PASSWORD}
+                labels: {auth: "${HASH}"}
+            """));
+
+    Plan plan =
+        plan(
+            """
+            services:
+              app:
+                image: shop
+                environment: {USER: shop, PASSWORD: shop, PRICE: 5$, FROM_FILE: "{{x}}"}
+                command: [serve, -u, shop, -p, shop]
+                labels: {auth: $apr1$x}
+            """);
+
+    Json app = plan.document().at("services", "app");
+    assertThat(app.textFields("environment"))
+        .isEqualTo(
+            Map.of(
+                "USER",
+                "shop",
+                "PRICE",
+                "5$$",
+                "PASSWORD",
+                "${STACK_APP_PASSWORD:?}",
+                "FROM_FILE",
+                "${STACK_APP_FROM_FILE:?}"));
+    assertThat(app.texts("command"))
+        .containsExactly("serve", "-u", "${STACK_APP_COMMAND:?}", "-p", "${STACK_APP_COMMAND_2:?}");
+    assertThat(plan.variables())
+        .containsEntry("STACK_APP_AUTH", "$apr1$x")
+        .containsEntry("STACK_APP_FROM_FILE", "{{\"{{\"}}x}}");
+  }
+
+  @Test
+  void mountedFilesBecomeConfigsAndPrivateOnesSecrets() throws IOException {
+    file("site.conf", "rw-r--r--");
+    file("tls.key", "rw-------");
+
+    Plan plan =
+        plan(
+            "services: {app: {image: app, volumes: ['DIR/site.conf:/site.conf', 'DIR/tls.key:/tls.key:ro']}}");
+
+    assertThat(plan.document().at("configs")).isEqualTo(yaml("site-conf: {file: ./site.conf}"));
+    assertThat(plan.document().at("secrets")).isEqualTo(yaml("tls-key: {file: ./tls.key}"));
+    assertThat(YamlText.format(plan.document())).contains("mode: 0o600");
+    assertThat(plan.mounts().getFirst()).endsWith("which the container can no longer write");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          app: {image: a, privileged: true}                                     | does not support privileged
+          app: {image: a, devices: [/dev/dri]}                                  | does not support devices
+          app: {image: a, volumes_from: [other]}                                | does not support volumes_from
+          app: {image: a, network_mode: 'service:vpn'}                          | network_mode service:vpn
+          app: {image: a, ports: ['9000:9000']}                                 | Trivet's nodes use port 9000
+          app: {image: a, volumes: ['DIR/acme.json:/acme.json']}                | looks like data
+          app: {image: a, volumes: ['DIR:/app']}                                | the stack file would be inside
+          app: {image: a, volumes: ['DIR/a:/a', 'DIR/a/b:/b']}                  | no longer share their files
+          app: {image: a, volumes: [{type: image, source: b, target: /b}]}      | the mount of type image
+          app: {image: a, volumes: [/cache], scale: 2}                          | each replica has its own
+          a: {image: a, volumes: ['DIR/a:/a']}, b: {image: b, volumes: ['DIR/a:/a']} | a database's files
+          a.b: {image: a}                                                       | rejects the service name blog_a.b
+          db: {image: postgres, volumes: ['db:/var/lib/pg']}, b: {image: b, volumes: ['db:/b:ro']} | a database's files
+          """)
+  void anObstacleIsNamed(String services, String obstacle) throws IOException {
+    file("acme.json", "rw-------");
+    Files.createDirectories(directory.resolve("a/b"));
+    file("a/b/vault.sqlite3", "rw-------");
+
+    assertThat(plan("services: {" + services + "}").obstacles())
+        .anyMatch(each -> each.contains(obstacle));
+  }
+
+  @Test
+  void aPortOfOneAddressIsNotOpenedToAllAndUnsupportedSettingsAreNamed() {
+    Plan plan =
+        plan(
+            """
+            services:
+              app:
+                image: app
+                container_name: front
+                ports: ["127.0.0.1:5432:5432/tcp", "0.0.0.0:53:53/udp", {target: 80, published: "8080"}]
+                security_opt: [no-new-privileges]
+                healthcheck: {start_interval: 1s}
+                some_future_setting: 1
+            """);
+
+    assertThat(plan.document().at("services", "app", "ports"))
+        .isEqualTo(
+            yaml(
+                "[{target: 53, published: 53, protocol: udp, mode: host}, {target: 80, published: 8080, mode: host}]"));
+    assertThat(plan.document().texts("services", "app", "networks", "default", "aliases"))
+        .containsExactly("front");
+    assertThat(plan.document().text("networks", "default", "driver_opts", Networks.MTU_OPTION))
+        .isEqualTo("1450");
+    assertThat(String.join("\n", plan.notes()))
+        .contains(
+            "port 5432 is no longer published",
+            "healthcheck.start_interval, security_opt, some_future_setting");
+  }
+
+  @Test
+  void keptDataPinsItsServiceAndAMisspeltChoiceIsAnObstacle() {
+    localVolume("blog_data");
+    String project = "services: {app: {image: app, volumes: ['data:/data', 'DIR/media:/media']}}";
+
+    Plan plan = plan(project, "data", "./media");
+
+    assertThat(plan.volumes()).isEmpty();
+    assertThat(plan.obstacles()).isEmpty();
+    assertThat(plan.document().at("volumes"))
+        .isEqualTo(yaml("data: {name: blog_data, driver: local}"));
+    assertThat(plan.document().texts("services", "app", "deploy", "placement", "constraints"))
+        .containsExactly("node.hostname == n1");
+    assertThat(plan(project, "dta").obstacles()).singleElement().asString().contains("dta");
+  }
+
+  @Test
+  void aVolumeOfTwoServicesIsSharedAndANetworkFileSystemStays() {
+    Plan plan =
+        plan(
+            """
+            services:
+              php: {image: php, volumes: ["site:/site", "nas:/nas"]}
+              web: {image: web, volumes: ["site:/site:ro"]}
+            volumes:
+              nas: {driver_opts: {type: cifs, o: "password=hunter2", device: //nas/x}}
+            """);
+
+    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog-site");
+    assertThat(plan.document().text("volumes", "site", "driver_opts", "sharing"))
+        .isEqualTo("delegated");
+    assertThat(plan.document().toString()).contains("STACK_NAS_O").doesNotContain("hunter2");
+  }
+
+  @Test
+  void aDatabaseGetsTheAdviceOnFailoversAndEachImageIsFixed() {
+    images.put(
+        "mysql:8.0",
+        yaml("{Id: x, RepoDigests: ['mysql@sha256:1'], Config: {Volumes: {/var/lib/mysql: {}}}}"));
+    images.put("blog_init", Json.object().put("Id", ID));
+
+    Plan plan =
+        plan(
+            """
+            services:
+              db: {image: "mysql:8.0", depends_on: {init: {condition: service_completed_successfully}}}
+              init: {build: {context: DIR}}
+            """);
+
+    assertThat(plan.document().at("services", "db", "deploy"))
+        .isEqualTo(
+            yaml(
+                """
+                replicas: 1
+                endpoint_mode: dnsrr
+                restart_policy: {condition: any, delay: 1s}
+                update_config: {order: stop-first}
+                rollback_config: {order: stop-first}
+                """));
+    Json idle = plan.document().at("services", "db-keep-network");
+    assertThat(idle.text("image")).isEqualTo("mysql:8.0@sha256:1");
+    assertThat(idle.at("volumes")).isEqualTo(yaml("[{type: tmpfs, target: /var/lib/mysql}]"));
+    assertThat(plan.document().text("services", "init", "deploy", "restart_policy", "condition"))
+        .isEqualTo("on-failure");
+    assertThat(plan.localImages()).isEqualTo(Map.of("localhost:65536/blog-init:abababababab", ID));
+    assertThat(plan.notes()).anyMatch(note -> note.contains("O_DIRECT"));
+  }
+
+  @Test
+  void aStackLosesItsPinAndItsDataOnAnotherServerIsAnObstacle() {
+    isStack = true;
+    localVolume("blog_data");
+    String project =
+        "services: {app: {image: app, volumes: ['data:/data'], deploy: {placement: {constraints: [node.hostname == n1, node.role == manager]}}}}";
+
+    assertThat(
+            plan(project).document().texts("services", "app", "deploy", "placement", "constraints"))
+        .containsExactly("node.role == manager");
+    elsewhere.put("app", "n2");
+    assertThat(plan(project).obstacles()).singleElement().asString().contains("is on n2");
+  }
+
+  @Test
+  void theStackFileReplacesOnlyAnUneditedPlan() throws IOException {
+    StackFile file = new StackFile(directory.resolve("blog.stack.yml"), "blog");
+    Plan first = plan("services: {app: {image: first}}");
+    Plan second = plan("services: {app: {image: second}}");
+    assertThat(file.write(first)).isFalse();
+    assertThat(file.write(second)).isFalse();
+    assertThat(Files.getPosixFilePermissions(file.variables()))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+
+    Files.writeString(file.path(), "# mine\n", StandardOpenOption.APPEND);
+
+    assertThat(file.write(second)).isTrue();
+    assertThatThrownBy(() -> file.write(first)).hasMessageContaining("has your edits");
+    assertThat(file.path()).content().contains("second", "# mine");
+    Path compose = file("compose.yml", "rw-r--r--");
+    assertThatThrownBy(() -> new StackFile(compose, "blog").write(first))
+        .hasMessageContaining("exists already");
+    assertThat(compose).hasContent("content");
+  }
+
+  private Plan plan(String resolved, String... keptLocal) {
+    return Planner.plan(
+        new ComposeProject("blog", directory, isStack, yaml(resolved), new Literals(written)),
+        new Inventory(
+            containers,
+            Set.of(),
+            elsewhere,
+            volumes,
+            name -> Optional.ofNullable(images.get(name)),
+            new Inventory.Swarm("n1", Set.of(), 1450, Set.of(9000L))),
+        new Planner.Choices("blog", directory.resolve("blog.stack.yml"), List.of(keptLocal)));
+  }
+
+  private Json yaml(String text) {
+    return YamlText.parse(text.replace("DIR", directory.toString()));
+  }
+
+  private void localVolume(String name) {
+    volumes.put(
+        name,
+        Json.of(Map.of("Name", name, "Driver", "local", "Mountpoint", directory.resolve(name))));
+  }
+
+  private void container(String service, String inspected) {
+    images.put(ID, Json.object().put("Id", ID));
+    containers.add(new Container(service, yaml(inspected).put("Image", ID)));
+  }
+
+  private Path file(String name, String permissions) throws IOException {
+    return Files.setPosixFilePermissions(
+        Files.writeString(directory.resolve(name), "content"),
+        PosixFilePermissions.fromString(permissions));
+  }
+}
