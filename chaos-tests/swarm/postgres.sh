@@ -20,8 +20,9 @@ sql_servers() {
 }
 sql() { PGPASSWORD=$POSTGRES_PASSWORD timeout "${SQL_TIMEOUT:-60}" psql -XAtq -c "$1" "host=$(<"$work/sql-hosts") user=postgres connect_timeout=${SQL_TIMEOUT:-60}"; }
 
-deploy_postgres() {
-  on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" postgres
+# shellcheck disable=SC2120  # the options are optional
+deploy_postgres() { # deploy_postgres [OPTION...]
+  on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" "$@" postgres
   await_postgres
 }
 is_on_network() { [[ -n $(container_of "$1" postgres_keep-network) ]]; } # is_on_network SERVER

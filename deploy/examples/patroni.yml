@@ -23,6 +23,7 @@ x-db: &db
 
 x-deploy: &deploy
   replicas: 1
+  labels: {dev.trivet.local: "true"}  # No alert that it cannot move: Patroni fails over by itself.
   endpoint_mode: dnsrr
   restart_policy: {condition: any, delay: 1s}
   update_config: {order: stop-first}

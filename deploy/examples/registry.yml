@@ -14,6 +14,7 @@ x-registry: &registry
 
 x-deploy: &deploy
   replicas: 1
+  labels: {dev.trivet.local: "true"}  # No alert that it cannot move: each server has its own.
   restart_policy: {condition: any, delay: 1s}
   resources:
     limits: {memory: 256M}

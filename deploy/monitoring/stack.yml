@@ -8,6 +8,7 @@ version: "3.8"
 
 x-deploy: &deploy
   replicas: 1
+  labels: {dev.trivet.local: "true"}  # No alert that it cannot move: it stays on its server.
   placement: {constraints: ["node.labels.trivet-monitoring == true"]}
   update_config: {order: stop-first}
   resources:

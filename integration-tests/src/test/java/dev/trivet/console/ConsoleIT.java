@@ -485,7 +485,8 @@ final class ConsoleIT {
     assertThat(browser.driver().executeScript(background)).isNotEqualTo(before);
 
     browser.driver().manage().window().setSize(new Dimension(375, 800));
-    for (String page : List.of("Volumes", "Buckets", "Keys", "Users", "Access keys", "Overview")) {
+    for (String page :
+        List.of("Volumes", "Buckets", "Keys", "Users", "Access keys", "Audit log", "Overview")) {
       user.click(page);
       eventually().until(() -> user.texts("h1").contains(page) && user.texts(".spinner").isEmpty());
       assertThat(browser.driver().executeScript("return document.body.scrollWidth <= innerWidth"))

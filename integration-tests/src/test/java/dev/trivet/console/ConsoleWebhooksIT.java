@@ -40,7 +40,7 @@ final class ConsoleWebhooksIT {
   @BeforeEach
   void logIn() {
     user = console.as("root");
-    user.click("Webhooks");
+    user.click("Alerts and webhooks");
   }
 
   @AfterEach
@@ -107,7 +107,7 @@ final class ConsoleWebhooksIT {
     user.click("Delete event rule");
     user.submit("Delete");
     user.sees("No events are sent");
-    user.click("Webhooks");
+    user.click("Alerts and webhooks");
     user.sees("1 queued", "1 dropped", "HTTP 503");
     user.checksLayout("webhooks-failing");
     user.click("Skip event");

@@ -2,7 +2,8 @@ package dev.trivet.internal;
 
 /**
  * The role that marks the volume driver's user. It needs no permissions. From feature level 8 on,
- * its only user owns the volumes that root creates.
+ * its users may report a swarm's services, and if it has only one, that user owns the volumes that
+ * root creates.
  */
 public final class DriverRole {
   public static final String NAME = "volume-driver";

@@ -48,6 +48,7 @@ import dev.trivet.api.gateway.JsonGateway;
 import dev.trivet.api.health.HealthPages;
 import dev.trivet.api.internal.backup.BackupPacing;
 import dev.trivet.api.internal.backup.StandbyService;
+import dev.trivet.api.internal.services.SurvivalService;
 import dev.trivet.api.internal.transfers.TransfersService;
 import dev.trivet.api.internal.webhooks.WebhookDispatcher;
 import dev.trivet.api.monitor.Monitoring;
@@ -339,6 +340,7 @@ public final class ClientApi implements AutoCloseable {
                 new PortableKeys(secretKeys)),
             new StandbyService(
                 patient, floors.store(), space, new PortableKeys(secretKeys), floors.wallClock()),
+            new SurvivalService(patient, floors.store(), authInterceptor, floors.wallClock()),
             new ErasureService(
                 patient, floors.store(), floors.extents(), floors.membership(), reports),
             new SettingsService(patient, floors.membership(), floors.store(), reports),

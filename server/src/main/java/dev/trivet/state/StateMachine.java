@@ -11,6 +11,7 @@ import dev.trivet.state.auth.Permissions;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.backup.content.RestoreSteps;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
@@ -269,6 +270,7 @@ public final class StateMachine {
       case JOURNAL -> JournalCommands.apply(context, command.getJournal());
       case MOVE_SLICES -> SliceMoves.move(context, command.getMoveSlices());
       case RECORD_DEAD_BYTES -> SliceMoves.recordDeadBytes(context, command.getRecordDeadBytes());
+      case SERVER_REPORT -> ServerReports.apply(context, command.getServerReport());
       case ERASURE -> Erasures.apply(context, command.getErasure());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());
       case OBJECT -> ObjectDispatch.apply(context, access, command);

@@ -1,5 +1,7 @@
 package dev.trivet.store;
 
+import dev.trivet.internal.Internal;
+
 /**
  * Every table of a node. The identifier is part of the state hash and the name is the column
  * family's: neither is ever changed or used again.
@@ -101,6 +103,9 @@ public enum Table {
   RESTORE(81, "restore", Kind.REPLICATED),
   /** The chunks that a standby holds, and the rows of its next update. From feature level 7 on. */
   STANDBY(111, "standby", Kind.REPLICATED),
+  /** What the agent on each server of a swarm has reported. From feature level 8 on. */
+  @Internal
+  SERVER_REPORT(99, "server-report", Kind.REPLICATED),
   /** User name to password and roles. */
   AUTH_USER(34, "auth-user", Kind.REPLICATED),
   /** Role name to permissions. */

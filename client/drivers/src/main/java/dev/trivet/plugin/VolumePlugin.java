@@ -30,6 +30,7 @@ public final class VolumePlugin implements AutoCloseable {
   private final DriverCore core;
   private final PluginSocket socket;
   private final Thread reporter;
+  private final Thread surveyReporter;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
   VolumePlugin(TrivetClient client, DriverPaths paths, DriverCore core, Duration wait)
@@ -49,6 +50,8 @@ public final class VolumePlugin implements AutoCloseable {
     WorkloadReporter workloads =
         new WorkloadReporter(paths.workloadsFile(), mounts::sessionIds, client.channel());
     this.reporter = Thread.ofVirtual().name("workload-reporter").start(workloads::run);
+    SurveyReporter surveys = new SurveyReporter(paths.surveyFile(), client.channel());
+    this.surveyReporter = Thread.ofVirtual().name("survey-reporter").start(surveys::run);
   }
 
   /**
@@ -119,6 +122,7 @@ public final class VolumePlugin implements AutoCloseable {
   public void close() {
     core.drain(Duration.ofSeconds(USE_SECONDS));
     reporter.interrupt();
+    surveyReporter.interrupt();
     socket.close();
     catalog.close();
     core.close();

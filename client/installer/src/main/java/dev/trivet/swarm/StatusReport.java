@@ -1,8 +1,10 @@
 package dev.trivet.swarm;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.docker.Task;
@@ -18,6 +20,7 @@ import dev.trivet.swarm.internal.ServerCheck;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.Heartbeat;
+import dev.trivet.swarm.internal.operations.ServiceStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +92,16 @@ public record StatusReport(
   }
 
   public static StatusReport collect(Session opened) {
+    return collect(opened, _ -> {});
+  }
+
+  /**
+   * The same, with the details of the services.
+   *
+   * @param services is not called if the cluster cannot check them
+   */
+  @Internal
+  public static StatusReport collect(Session opened, Consumer<ServicesCheck> services) {
     SwarmSession session = opened.internal();
     Deployment deployment = Deployment.require(session);
     Credentials credentials = Credentials.read(session, deployment);
@@ -102,6 +116,9 @@ public record StatusReport(
       if (!hasAuthentication && deployment.hasTls() && !credentials.rootPassword().isEmpty()) {
         problems.add("authentication is off; 'trivet swarm install' turns it on");
       }
+      Optional<ServicesCheck> check = ServiceStatus.check(session.manager(), cluster.client());
+      check.ifPresent(services);
+      check.map(ServiceStatus::problems).ifPresent(problems::addAll);
     } catch (TrivetException e) {
       if (!Steps.isTransient(e.code())) {
         throw e;

@@ -35,6 +35,7 @@ public final class WebConsole {
           Map.entry("trivet.console.v1.Console", List.of("GetOverview", "PresignUrl")),
           Map.entry("trivet.monitor.v1.Monitor", List.of("GetEvents")),
           Map.entry("trivet.backup.v1.Backups", List.of("ListHistory")),
+          Map.entry("trivet.services.v1.Services", List.of("Check")),
           Map.entry("trivet.standby.v1.Standby", List.of("Promote")),
           Map.entry("trivet.scrub.v1.Scrub", List.of("GetScrub", "StartScrub")),
           Map.entry(

@@ -129,6 +129,10 @@ public final class ClusterVerdict {
     if (first.getLevel() == Level.CRITICAL || first.getKind() == Kind.TOO_FEW_VOTERS) {
       return first.getText();
     }
+    if (spare >= 1 && findings.stream().anyMatch(ServiceFindings::isAboutServices)) {
+      // The data would outlast a server, but an application might not.
+      return first.getText();
+    }
     return spare >= 1
         ? first.getText() + ", but you can lose " + servers + " now"
         : "Your data is available, but you cannot lose a server now: " + texts(unready);
@@ -330,8 +334,7 @@ public final class ClusterVerdict {
   private static Verdict.Builder verdict(String summary, List<Finding> findings) {
     Set<String> details = new LinkedHashSet<>();
     for (Finding finding : findings) {
-      String step = finding.getNextStep();
-      String advice = Character.toUpperCase(step.charAt(0)) + step.substring(1) + ".";
+      String advice = Findings.capitalized(finding.getNextStep()) + ".";
       details.add(summary.contains(finding.getText()) ? advice : finding.getText() + ". " + advice);
     }
     return Verdict.newBuilder()

@@ -230,6 +230,10 @@ final class Findings {
         .build();
   }
 
+  static String capitalized(String text) {
+    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
+  }
+
   static String join(List<String> items) {
     return items.size() <= 1
         ? String.join("", items)

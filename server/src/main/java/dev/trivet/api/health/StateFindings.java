@@ -1,5 +1,6 @@
 package dev.trivet.api.health;
 
+import dev.trivet.api.internal.services.SurvivalCheck;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
@@ -41,6 +42,7 @@ public final class StateFindings {
     if (unusableAccessKeys > 0) {
       findings.add(unusableAccessKeys(unusableAccessKeys));
     }
+    findings.addAll(ServiceFindings.of(SurvivalCheck.of(rows, volumes, null, nowMillis), viewer));
     findings.addAll(MappedConflicts.findings(volumes, viewer::nameOf));
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {

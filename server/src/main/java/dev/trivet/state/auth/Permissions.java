@@ -2,6 +2,7 @@ package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.etcd.Compare;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.PutRequest;
@@ -120,6 +121,8 @@ public final class Permissions {
               ? null
               : rules.refuseRoot(asker);
       case ERASURE -> command.getErasure().hasStart() ? rules.refuseRoot(asker) : null;
+      case SERVER_REPORT ->
+          rules.hasRole(asker.getUser(), DriverRole.NAME) ? null : rules.refuseRoot(asker);
       case BACKUP_RUN, STANDBY -> rules.refuseRoot(asker);
       case RESTORE_STEP ->
           isRestored(command.getRestoreStep().getFinish().getId())

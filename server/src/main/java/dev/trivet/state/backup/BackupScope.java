@@ -35,7 +35,7 @@ public enum BackupScope {
       // Of META, the settings are saved.
       case META, CURRENT, LEASE_KEY, DUE, EXTENT, NULL_VERSION, VOLUME_NAME -> DERIVED;
       case SPACE_INDEX -> DERIVED;
-      case SESSION, SESSION_ANSWER, REQUEST, AUTH_TOKEN, UPLOAD -> LEFT_OUT;
+      case SERVER_REPORT, SESSION, SESSION_ANSWER, REQUEST, AUTH_TOKEN, UPLOAD -> LEFT_OUT;
       // A copy of a cluster must not send the original's heartbeat or repeat its events.
       case WEBHOOK, EVENT_QUEUE -> LEFT_OUT;
       case VOLUME_MOUNTS, VOLUME_CHANGE, FILE_LOCK, DELEGATION, JOURNAL, STANDBY -> LEFT_OUT;

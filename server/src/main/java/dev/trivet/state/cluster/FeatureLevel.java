@@ -116,7 +116,7 @@ public final class FeatureLevel {
       case BACKUP_RUN -> command.getBackupRun().hasHistory() ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
       case RESTORE_STEP -> EXTENDED_STORAGE;
       case STANDBY -> LARGE_DATA;
-      case ERASURE -> VERSION_0_5;
+      case ERASURE, SERVER_REPORT -> VERSION_0_5;
       case EXPIRE_DUE -> pausesWork(command.getExpireDue()) ? VERSION_0_5 : 0;
       case OBJECT ->
           command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;

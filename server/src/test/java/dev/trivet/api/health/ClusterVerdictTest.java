@@ -311,6 +311,16 @@ final class ClusterVerdictTest {
     return status;
   }
 
+  @Test
+  void aServiceAtRiskTakesBackThePromiseThatAServerCanBeLost() {
+    Finding service = Findings.warning(Finding.Kind.SERVICE_AT_RISK, "Service a may not", "fix it");
+
+    Verdict verdict =
+        ClusterVerdict.of(status("up up up").build(), NO_ALARMS, List.of(), List.of(service));
+
+    assertThat(verdict.getSummary()).isEqualTo("Service a may not.");
+  }
+
   /** With a recent backup. The first member is the leader. */
   private static ClusterStatusResponse.Builder status(String members) {
     ClusterStatusResponse.Builder status =

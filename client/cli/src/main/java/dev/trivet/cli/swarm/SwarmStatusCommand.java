@@ -4,6 +4,7 @@ import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.StatusReport;
 import dev.trivet.swarm.docker.Json;
@@ -14,7 +15,8 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "status",
-    description = "Print the state of the nodes, disks, volume drivers, firewalls and certificate.",
+    description =
+        "Print the state of the deployment, and whether each service survives its server.",
     footer = {
       "",
       "Exits with 7 if there is a problem. -o value prints healthy or unhealthy.",
@@ -28,12 +30,17 @@ final class SwarmStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-      StatusReport report = StatusReport.collect(session);
+      ServicesCheck.Builder found = ServicesCheck.newBuilder();
+      StatusReport report = StatusReport.collect(session, found::mergeFrom);
+      ServicesCheck services = found.build();
       boolean isHealthy = report.problems().isEmpty();
       output.show(
-          () -> SwarmOptions.message(json(report)),
+          () -> SwarmOptions.message(json(report).put("services", ServicesOutput.json(services))),
           () -> List.of(isHealthy ? "healthy" : "unhealthy"),
-          () -> print(report));
+          () -> {
+            print(report);
+            ServicesOutput.print(services, output);
+          });
       if (!isHealthy) {
         throw ErrorCode.CHECK_FAILED.exception(String.join(". ", report.problems()));
       }

@@ -3,17 +3,24 @@ package dev.trivet.swarm.docker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.plugin.http.HttpExchange;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +76,22 @@ public final class Daemon implements AutoCloseable {
 
     public Json json() {
       return parse(new String(body, UTF_8));
+    }
+
+    /** Parses one item of an array at a time, because a parsed listing is ten times its size. */
+    @Internal
+    public void forEach(Consumer<Json> visitor) {
+      try (JsonReader items =
+          new JsonReader(new InputStreamReader(new ByteArrayInputStream(body), UTF_8))) {
+        if (items.peek() != JsonToken.NULL) {
+          items.beginArray();
+          while (items.hasNext()) {
+            visitor.accept(new Json(JsonParser.parseReader(items)));
+          }
+        }
+      } catch (IOException | JsonParseException | IllegalStateException e) {
+        throw ErrorCode.DOCKER_FAILED.exception("Docker's listing is not a JSON array", e);
+      }
     }
 
     /**

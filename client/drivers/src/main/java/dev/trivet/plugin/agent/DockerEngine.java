@@ -41,6 +41,11 @@ final class DockerEngine {
     return call(path, daemon::get);
   }
 
+  /** The response to a GET request, not yet parsed. */
+  Daemon.Reply fetch(String path) throws IOException {
+    return call(path, url -> daemon.require("GET", url, null));
+  }
+
   /** Null if the object does not exist. */
   @Nullable Json find(String path) throws IOException {
     return call(path, url -> Optional.ofNullable(daemon.find(url))).orElse(null);

@@ -57,11 +57,9 @@ record DriverContainer(String image, String endpoints, Access access) {
     }
   }
 
-  /** The path is the same in the driver's container and on the server. */
-  static String workloadsFile() {
-    return new DriverPaths(Path.of(PLUGINS, DRIVER + ".sock"), Path.of(MOUNTS, DRIVER))
-        .workloadsFile()
-        .toString();
+  /** They are the same in the driver's container and on the server. */
+  static DriverPaths paths() {
+    return new DriverPaths(Path.of(PLUGINS, DRIVER + ".sock"), Path.of(MOUNTS, DRIVER));
   }
 
   private List<String> command() {

@@ -4,11 +4,13 @@ import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 
 /**
  * Checks every few seconds that the driver and its keeper run, that the swarm knows of the driver,
  * and that no container is on a dead mount. It also tells the driver which containers use each
- * volume. When the agent itself ends, the driver goes on.
+ * volume, and what the cluster needs to check the swarm's services. When the agent itself ends, the
+ * driver goes on.
  *
  * <p>Usage: {@code VolumeAgent ENDPOINTS}. The driver's image is the agent's own.
  */
@@ -36,6 +38,9 @@ public final class VolumeAgent {
 
   /** Whether the last round found nothing to do. */
   private boolean isSettled;
+
+  /** Whether the last round found a driver of this version running. Read by the survey's thread. */
+  private volatile boolean isDriverCurrent;
 
   /**
    * @param ownContainer the name or id of the container that this agent runs in
@@ -77,6 +82,12 @@ public final class VolumeAgent {
             arguments[0],
             Access.given(System.getenv(), Path.of("/")),
             KeeperFiles::pack);
+    SurveyFile survey =
+        new SurveyFile(new DockerEngine(SOCKET, REQUEST_TIMEOUT), InstantSource.system());
+    Thread.ofPlatform()
+        .daemon()
+        .name("survey")
+        .start(() -> survey.run(() -> agent.isDriverCurrent));
     while (true) {
       agent.look();
       agent.pause();
@@ -102,6 +113,7 @@ public final class VolumeAgent {
     try {
       DriverContainer wanted = new DriverContainer(ownImage(), endpoints, access);
       DriverSupervisor.State state = driver.reconcile(wanted, keeper.isRunning());
+      isDriverCurrent = state == DriverSupervisor.State.CURRENT;
       // Docker holds up every use of volumes while it waits for a driver that is not listening.
       if (state == DriverSupervisor.State.STARTING || !isAnnounced()) {
         log("the driver is not responding yet");

@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -42,11 +43,15 @@ final class WorkloadFile {
   void update() throws IOException {
     String content = describe(engine.get("/containers/json").list());
     if (!content.equals(written)) {
-      engine.exec(
-          DriverContainer.NAME,
-          List.of("/bin/sh", "-c", SCRIPT, "sh", DriverContainer.workloadsFile(), content));
+      write(engine, DriverContainer.paths().workloadsFile(), content);
       written = content;
     }
+  }
+
+  /** Writes a file for the driver. Linux limits the content to 128 KiB. */
+  static void write(DockerEngine engine, Path file, String content) throws IOException {
+    engine.exec(
+        DriverContainer.NAME, List.of("/bin/sh", "-c", SCRIPT, "sh", file.toString(), content));
   }
 
   private static String describe(List<Json> containers) {

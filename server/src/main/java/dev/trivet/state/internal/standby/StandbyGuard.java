@@ -28,7 +28,7 @@ public final class StandbyGuard {
     return switch (command.getKindCase()) {
       case STANDBY, BACKUP_RUN, TAKE_LEADERSHIP, EXPIRE_DUE, DROP_GARBAGE, KIND_NOT_SET -> true;
       // Webhooks are not in a backup, and a standby needs alerts of its own.
-      case WEBHOOK -> true;
+      case WEBHOOK, SERVER_REPORT -> true;
       case KEEP_PLACE, GIVE_UP_PLACE, LAYOUT, SPACE_ALARM, RAISE_FEATURE_LEVEL -> true;
       // Its sessions are read-only, so they have no journals to replay.
       case OPEN_SESSION, RENEW_SESSION, CLOSE_SESSION, DESCRIBE_SESSION, UPDATE_MOUNT, JOURNAL ->

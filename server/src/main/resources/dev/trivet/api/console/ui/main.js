@@ -18,6 +18,7 @@ import { MaintenancePage } from "./pages/maintenance.js";
 import { ObjectPage } from "./pages/object.js";
 import { OverviewPage } from "./pages/overview.js";
 import { RolesPage } from "./pages/roles.js";
+import { ServicesPage } from "./pages/services.js";
 import { UsersPage } from "./pages/users.js";
 import { VolumePage } from "./pages/volume.js";
 import { VolumesPage } from "./pages/volumes.js";
@@ -26,6 +27,7 @@ import { WebhooksPage } from "./pages/webhooks.js";
 /** By route: the page, and the navigation entry that it belongs to. */
 const PAGES = new Map([
   ["", [OverviewPage, ""]],
+  ["services", [ServicesPage, "services"]],
   ["volumes", [VolumesPage, "volumes"]],
   ["volume", [VolumePage, "volumes"]],
   ["files", [FilesPage, "volumes"]],

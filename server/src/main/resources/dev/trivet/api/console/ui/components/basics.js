@@ -10,6 +10,7 @@ import { Icon } from "./icon.js";
 /** @typedef {"ok" | "warning" | "critical" | "accent" | "neutral"} Tone */
 
 const TYPING_PAUSE_MILLIS = 200;
+const SHORT_NAME_CHARS = 16;
 
 /**
  * A button, or a link that looks like one if it has an href. Other props go to the element.
@@ -38,7 +39,8 @@ export function IconButton({ label, icon, ...rest }) {
  * @param {{text: string}} props
  */
 export function Name({ text }) {
-  return h("bdi", { class: "name" }, visible(text));
+  const shown = visible(text);
+  return h("bdi", { class: shown.length <= SHORT_NAME_CHARS ? "name short" : "name" }, shown);
 }
 
 /**

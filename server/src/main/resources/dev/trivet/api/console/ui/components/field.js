@@ -109,10 +109,10 @@ export function useSubmit(submit) {
 }
 
 /**
- * A shell command to copy.
- * @param {{text: string}} props
+ * A shell command, or other lines, to copy.
+ * @param {{text: string, label?: string}} props
  */
-export function Command({ text }) {
+export function Command({ text, label = "Command" }) {
   const area = useRef();
   const [isCopied, setCopied] = useState(false);
   function copy() {
@@ -123,7 +123,7 @@ export function Command({ text }) {
   return h(
     "div",
     { class: "field copy command" },
-    h("label", null, "Command", h("textarea", { ref: area, rows: 5, readOnly: true, value: text })),
+    h("label", null, label, h("textarea", { ref: area, rows: 5, readOnly: true, value: text })),
     h(Button, { label: isCopied ? "Copied" : "Copy", icon: "copy", onClick: copy }),
   );
 }

@@ -6,6 +6,7 @@ const CIRCLE = "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0";
 const PATHS = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
   volume: "M3 14l3-9h12l3 9v5H3zM3 14h18M7 16.5h.01M10 16.5h.01",
+  services: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
   bucket: "M4 7c0-4 16-4 16 0s-16 4-16 0l2 11.5c.5 3 11.5 3 12 0L20 7",
   list: "M4 6h3M11 6h9M4 12h3M11 12h9M4 18h3M11 18h9",
   user: "M8 8a4 4 0 1 0 8 0 4 4 0 1 0-8 0M5 21c0-8 14-8 14 0",

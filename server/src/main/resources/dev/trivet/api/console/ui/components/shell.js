@@ -11,6 +11,7 @@ import { Offline, Verdict } from "./verdict.js";
 
 const SECTIONS = [
   { page: "", label: "Overview", icon: "overview" },
+  { page: "services", label: "Services", icon: "services", isForAdmins: true },
   { page: "volumes", label: "Volumes", icon: "volume" },
   { page: "buckets", label: "Buckets", icon: "bucket" },
   { page: "keys", label: "Keys", icon: "list" },
@@ -18,7 +19,7 @@ const SECTIONS = [
   { page: "roles", label: "Roles", icon: "shield", isForAdmins: true },
   { page: "access-keys", label: "Access keys", icon: "key" },
   { page: "maintenance", label: "Backups and scrub", icon: "archive", isForAdmins: true },
-  { page: "webhooks", label: "Webhooks", icon: "bell", isForAdmins: true },
+  { page: "webhooks", label: "Alerts and webhooks", icon: "bell", isForAdmins: true },
   { page: "audit", label: "Audit log", icon: "history", isForAdmins: true },
 ];
 
@@ -40,6 +41,8 @@ export function Shell({ section, overview, error, children }) {
   useEffect(() => {
     // As after loading a page, the keyboard and screen readers continue with the new content.
     main.current.focus({ preventScroll: true });
+    // On a phone, the navigation is one row that scrolls.
+    document.querySelector("aside [aria-current=page]")?.scrollIntoView({ inline: "center" });
     scrollTo(0, 0);
   }, [route.value.page]);
   const link = ({ page, label, icon }) =>

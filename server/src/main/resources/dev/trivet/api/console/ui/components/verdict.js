@@ -11,8 +11,8 @@ export const isDamage = ({ kind }) => kind === "DATA_LOST" || kind === "METADATA
  * Sets the commands that a sentence quotes as code.
  * @param {string} text
  */
-function withCommands(text) {
-  const parts = text.split(/'((?:trivet|etcdctl) [^']+)'/);
+export function withCommands(text) {
+  const parts = text.split(/'((?:trivet|etcdctl|docker) [^']+)'/);
   return parts.map((part, index) => (index % 2 === 1 ? h("code", null, part) : part));
 }
 
@@ -23,7 +23,7 @@ function withCommands(text) {
  * @param {string} props.summary
  * @param {import("preact").ComponentChildren[]} props.details
  * @param {Message[]} [props.findings]
- * @param {boolean} [props.hasLink] adds a link to the page with the scrub and the backups
+ * @param {boolean} [props.hasLink] adds links to the pages with the scrub, backups and services
  */
 export function Verdict({ level, summary, details, findings = [], hasLink }) {
   const tone = level.toLowerCase();
@@ -40,6 +40,9 @@ export function Verdict({ level, summary, details, findings = [], hasLink }) {
       h("strong", null, summary),
       details.map((line) => h("p", null, typeof line === "string" ? withCommands(line) : line)),
       hasLink && link && h("p", null, h("a", { href: href("maintenance") }, link)),
+      hasLink &&
+        findings.some(({ kind }) => kind === "SERVICE_AT_RISK" || kind === "TOO_FEW_MANAGERS") &&
+        h("p", null, h("a", { href: href("services") }, "See the services")),
     ),
   );
 }

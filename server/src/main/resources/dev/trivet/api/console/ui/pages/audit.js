@@ -8,13 +8,51 @@ import { replaceParams } from "../lib/router.js";
 
 const POLL_MILLIS = 10_000;
 
+/** The calls whose own names do not say what they did. */
+const ACTIONS = {
+  "AccessKeys/Create": "Create access key",
+  "AccessKeys/Delete": "Delete access key",
+  "AccessKeys/Import": "Import access key",
+  "Admin/Restore": "Restore keys",
+  "Auth/AuthDisable": "Turn authentication off",
+  "Auth/AuthEnable": "Turn authentication on",
+  "Auth/Authenticate": "Log in",
+  "Backups/ReadRows": "Back up",
+  "Backups/Restore": "Restore backup",
+  "Console/PresignUrl": "Share object",
+  "KV/DeleteRange": "Delete keys",
+  "KV/Txn": "Delete keys in a transaction",
+  "Objects/Delete": "Delete object",
+  "Objects/Transact": "Delete objects in a transaction",
+  "Standby/Promote": "Promote standby",
+  "Standby/Update": "Update standby",
+  "StorageAccess/Grant": "Grant storage permission",
+  "StorageAccess/Revoke": "Revoke storage permission",
+  "VolumeSnapshots/Create": "Take snapshot",
+  "VolumeSnapshots/Delete": "Delete snapshot",
+  "VolumeSnapshots/Rollback": "Roll back volume",
+  "Volumes/CreateVolumeWithRoot": "Create volume",
+};
+
+/** @param {string} action such as Volumes/DeleteVolume, or etcd's Auth/UserAdd */
+function describe(action) {
+  const method = action
+    .replace(/^Webhooks\/([A-Z][a-z]+)$/, "$1Webhook")
+    .replace(/.*\//, "")
+    .replace(/^(User|Role|Member)([A-Z][a-z]+)$/, "$2$1")
+    .replace(/^(User|Role)(?=[A-Z])/, "");
+  return (
+    ACTIONS[action] ?? method.replace(/(?<=[a-z])[A-Z]/g, (first) => ` ${first.toLowerCase()}`)
+  );
+}
+
 const COLUMNS = [
   {
     title: "Action",
     cell: ({ audit: { action, result, details } }) => [
-      h("span", null, action),
+      h("span", null, describe(action)),
       result !== "OK" && h(Badge, { tone: "critical" }, result),
-      h("div", { class: "muted mono" }, h(Name, { text: details })),
+      h("div", { class: "muted mono" }, h(Name, { text: `${action} ${details}`.trim() })),
     ],
   },
   {
@@ -36,26 +74,32 @@ export function AuditPage({ params: { filter } }) {
     [],
     POLL_MILLIS,
   );
-  const textOf = ({ audit }) => Object.values(audit).join(" ");
+  const textOf = ({ audit }) => [describe(audit.action), ...Object.values(audit)].join(" ");
   return [
     h(PageHeader, {
       title: "Audit log",
       note: "The latest administrative and destructive calls. Older ones are in the nodes' logs.",
     }),
     h(
-      Card,
-      {
-        tools: h(Search, {
-          label: "Filter",
-          value: filter,
-          onChange: (text) => replaceParams({ filter: text }),
+      "div",
+      { class: "audit" },
+      h(
+        Card,
+        {
+          tools: h(Search, {
+            label: "Filter",
+            value: filter,
+            onChange: (text) => replaceParams({ filter: text }),
+          }),
+        },
+        h(Table, {
+          rows: useLocalPages(entries, { filter, textOf }),
+          columns: COLUMNS,
+          empty: filter
+            ? NO_MATCH
+            : { icon: "history", title: "No entries since the nodes started" },
         }),
-      },
-      h(Table, {
-        rows: useLocalPages(entries, { filter, textOf }),
-        columns: COLUMNS,
-        empty: filter ? NO_MATCH : { icon: "history", title: "No entries since the nodes started" },
-      }),
+      ),
     ),
   ];
 }

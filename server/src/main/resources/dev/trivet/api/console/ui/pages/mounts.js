@@ -27,7 +27,7 @@ export const usersText = (volume) => [...workloadsOf(volume), ...volume.holders]
  * A holder is "HOST, PROCESS".
  * @param {string} holder
  */
-const hostOf = (holder) => holder.split(", ")[0];
+export const hostOf = (holder) => holder.split(", ")[0];
 
 /** @param {Message} [mount] */
 const hasLapsed = (mount) => Number(mount?.lapsedMillis ?? 0) > 0;
@@ -43,7 +43,7 @@ export function UsersSummary({ volume }) {
 function UserNames({ volume }) {
   const { holders } = volume;
   if (holders.length === 0) {
-    return h(Muted, null, "Not mounted");
+    return h("span", { class: "muted unbroken" }, "Not mounted");
   }
   const workloads = workloadsOf(volume);
   if (workloads.length === 0) {

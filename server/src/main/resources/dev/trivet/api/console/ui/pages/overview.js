@@ -7,14 +7,17 @@ import { Capacity } from "../components/capacity.js";
 import { ActivityCharts } from "../components/chart.js";
 import { Moves, shareFacts } from "../components/shares.js";
 import { Table } from "../components/table.js";
+import { withCommands } from "../components/verdict.js";
 import { call } from "../lib/api.js";
 import { count, plural, size } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
+import { hostOf } from "./mounts.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
 const EVENTS_POLL_MILLIS = 5_000;
 const EVENTS_PER_PAGE = 8;
+const VOLUMES_NAMED = 5;
 const ROLES = {
   VOTER: "Follower",
   LEARNER: "Learner",
@@ -31,10 +34,11 @@ const EVENT_TONES = {
 };
 
 /** @param {{overview: Message, error?: Error}} props */
-export function OverviewPage({ overview: { status: current, capacity }, error }) {
+export function OverviewPage({ overview: { status: current, capacity, isAdmin }, error }) {
   useEffect(() => {
     document.title = "Overview · Trivet";
   }, []);
+  const canAsk = isAdmin && !error && current.verdict.hasQuorum;
   const newestIndex = Math.max(...current.members.map((member) => member.appliedIndex));
   const members = current.members.toSorted((a, b) => a.name.localeCompare(b.name));
   return [
@@ -42,7 +46,7 @@ export function OverviewPage({ overview: { status: current, capacity }, error })
     h(
       "div",
       { class: error ? "grid stale" : "grid" },
-      members.map((member) => h(NodeCard, { member, newestIndex, layout: current.layout })),
+      members.map((member) => h(NodeCard, { member, newestIndex, layout: current.layout, canAsk })),
     ),
     current.layout && h(Moves, { layout: current.layout }),
     h(Capacity, { capacity, space: current.space, isSpread: Boolean(current.layout) }),
@@ -56,8 +60,8 @@ export function OverviewPage({ overview: { status: current, capacity }, error })
   ];
 }
 
-/** @param {{member: Message, newestIndex: number, layout?: Message}} props */
-function NodeCard({ member, newestIndex, layout }) {
+/** @param {{member: Message, newestIndex: number, layout?: Message, canAsk: boolean}} props */
+function NodeCard({ member, newestIndex, layout, canAsk }) {
   const isMember = member.role === "VOTER" || member.role === "LEARNER";
   const share = isMember && layout?.members.find((each) => each.member.name === member.name);
   const isDown = isMember && !member.isReachable;
@@ -91,7 +95,43 @@ function NodeCard({ member, newestIndex, layout }) {
         ],
       ],
     }),
-    h(Meter, { fraction: used / member.diskTotalBytes || 0, label: "Disk use" }),
+    isDown && canAsk
+      ? h(NodeLoss, { name: member.name })
+      : h(Meter, { fraction: used / member.diskTotalBytes || 0, label: "Disk use" }),
+  );
+}
+
+/**
+ * The server of a node that is down, what is mounted there, and how to replace it.
+ * @param {{name: string}} props
+ */
+function NodeLoss({ name }) {
+  async function load() {
+    const host = (await call("Services/Check")).servers.find(({ member }) => member === name);
+    const all = host ? (await call("Volumes/ListVolumes")).volumes : [];
+    const held = all.filter(({ holders }) => holders.map(hostOf).includes(host.hostname));
+    return { host, volumes: held.map((volume) => volume.name) };
+  }
+  const { data } = useLoad(load, [name], EVENTS_POLL_MILLIS);
+  if (!data) {
+    return null;
+  }
+  const { host, volumes } = data;
+  const more = volumes.length - VOLUMES_NAMED;
+  return h(
+    "p",
+    { class: "notice warning node-loss" },
+    host && ["Its server is ", h(Name, { text: host.hostname }), ". "],
+    volumes.length > 0 && [
+      "Still mounted there: ",
+      h(Name, { text: volumes.slice(0, VOLUMES_NAMED).join(", ") }),
+      more > 0 ? ` and ${count(more)} more. ` : ". ",
+    ],
+    withCommands(
+      host
+        ? `If it is lost for good, run 'trivet swarm replace-server ${name} SERVER'.`
+        : `If its disk is lost, start it with an empty one, and run 'trivet cluster add ${name}'.`,
+    ),
   );
 }
 

@@ -1,6 +1,8 @@
 // The dialogs that change volumes and snapshots.
+import { h } from "preact";
 import { nameOrCount, submitEach } from "../components/batch.js";
-import { showForm } from "../components/dialog.js";
+import { showForm, showResult } from "../components/dialog.js";
+import { Command } from "../components/field.js";
 import { quotaField, quotaWarning } from "../components/quota.js";
 import { call } from "../lib/api.js";
 import { parseSize } from "../lib/format.js";
@@ -121,6 +123,32 @@ export function configureVolume({ name, shared, sharing, durability, holders }) 
       }
     },
   });
+}
+
+/** @param {Message} volume */
+export function changeOwner({ name, owner }) {
+  showForm({
+    title: `Owner of ${name}`,
+    text: "Containers can use the volumes of the driver's user, which is volumes on a swarm.",
+    fields: [{ name: "owner", label: "Owner", value: owner }],
+    warn: (values) =>
+      values.owner.trim() ? undefined : "Without an owner, every user may use it.",
+    action: "Save",
+    async submit(values) {
+      await call("Volumes/UpdateVolume", { name, owner: values.owner.trim() });
+      return `Changed the owner of ${name}.`;
+    },
+  });
+}
+
+/** @param {Message} volume */
+export function showStackLines({ name }) {
+  const text = `services:
+  app:
+    volumes: ["data:/data"]
+volumes:
+  data: {driver: trivet, name: ${JSON.stringify(name)}}`;
+  showResult(`Use ${name} in a stack`, h(Command, { label: "Lines of the stack file", text }));
 }
 
 /** @param {Message[]} volumes */

@@ -10,7 +10,14 @@ import { useLoad, useLocalPages } from "../lib/load.js";
 import { href } from "../lib/router.js";
 import { MOUNT_COLUMNS, mountRows } from "./mounts.js";
 import { Snapshots } from "./snapshots.js";
-import { cloneVolume, configureVolume, deleteVolumes, resizeVolume } from "./volume-actions.js";
+import {
+  changeOwner,
+  cloneVolume,
+  configureVolume,
+  deleteVolumes,
+  resizeVolume,
+  showStackLines,
+} from "./volume-actions.js";
 import { Usage } from "./volumes.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
@@ -18,8 +25,8 @@ import { Usage } from "./volumes.js";
 const POLL_MILLIS = 5_000;
 const MOUNTS_PER_PAGE = 10;
 
-/** @param {{params: import("../lib/router.js").Params}} props */
-export function VolumePage({ params: { name = "" } }) {
+/** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
+export function VolumePage({ params: { name = "" }, overview }) {
   const loaded = useLoad(
     async () => (await call("Volumes/GetVolume", { name })).volume,
     [name],
@@ -33,6 +40,14 @@ export function VolumePage({ params: { name = "" } }) {
       volume && [
         h(Button, { label: "Resize", icon: "edit", onClick: () => resizeVolume(volume) }),
         h(Button, { label: "Settings", icon: "settings", onClick: () => configureVolume(volume) }),
+        overview.isAdmin &&
+          overview.isAuthEnabled &&
+          h(Button, { label: "Owner", icon: "user", onClick: () => changeOwner(volume) }),
+        h(Button, {
+          label: "Use in a stack",
+          icon: "services",
+          onClick: () => showStackLines(volume),
+        }),
         h(Button, { label: "Clone", icon: "copy", onClick: () => cloneVolume(name) }),
         h(Button, { label: "Delete", icon: "trash", onClick: () => deleteVolumes([name]) }),
         h(Button, {

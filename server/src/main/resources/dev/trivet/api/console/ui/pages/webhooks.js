@@ -110,7 +110,7 @@ export function WebhooksPage() {
   const loaded = useLoad(loadWebhooks, [], REFRESH_MILLIS);
   return [
     h(PageHeader, {
-      title: "Webhooks",
+      title: "Alerts and webhooks",
       note: "URLs that the cluster calls. They often hold secrets, so only their hosts are shown.",
     }),
     SECTIONS.map((section) => h(Section, { section, loaded })),

@@ -1,0 +1,90 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.internal.DriverRole;
+import dev.trivet.proto.internal.services.Cause;
+import dev.trivet.proto.internal.services.ServiceCheck;
+import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.swarm.docker.Json;
+import java.util.List;
+import java.util.Locale;
+
+/** Prints the part of {@code trivet swarm status} that says which services survive their server. */
+final class ServicesOutput {
+  private ServicesOutput() {}
+
+  static void print(ServicesCheck check, Output output) {
+    if (check.getServicesCount() == 0) {
+      return;
+    }
+    output.line("");
+    Table table = new Table("SERVICE", "SURVIVES ITS SERVER");
+    check.getServicesList().forEach(service -> table.row(service.getName(), answer(service)));
+    table.print(output);
+    if (check.getServicesList().stream().anyMatch(service -> service.getCausesCount() > 0)) {
+      output.line("");
+    }
+    for (ServiceCheck service : check.getServicesList()) {
+      List<Cause> own =
+          service.getCausesList().stream()
+              .filter(cause -> cause.getKind() != Cause.Kind.FEW_MANAGERS)
+              .toList();
+      own.forEach(cause -> print(service.getName(), cause, output));
+    }
+    if (check.hasManagers()) {
+      print("all services", check.getManagers(), output);
+    }
+    if (check.getUnreportedServersCount() > 0) {
+      output.line(
+          "no complete report from %s: agents report within a minute, once the upgrade is finalized and the driver's user has the role %s"
+              .formatted(String.join(", ", check.getUnreportedServersList()), DriverRole.NAME));
+    }
+    if (check.getOmittedServices() > 0) {
+      output.line(check.getOmittedServices() + " more services are too many to check");
+    }
+  }
+
+  private static void print(String subject, Cause cause, Output output) {
+    output.line(subject + ": " + cause.getText());
+    output.line("  next: " + cause.getNextStep());
+  }
+
+  private static String answer(ServiceCheck service) {
+    return switch (service.getState()) {
+      case SURVIVES -> "yes";
+      case AT_RISK -> "NO";
+      case MARKED_LOCAL -> "marked as local";
+      case GLOBAL -> "global";
+      case STOPPED -> "stopped";
+      case UNCHECKED, STATE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
+    };
+  }
+
+  static List<Json> json(ServicesCheck check) {
+    return check.getServicesList().stream()
+        .map(
+            service ->
+                Json.object()
+                    .put("name", service.getName())
+                    .put("state", lowerCase(service.getState()))
+                    .put("alerts", service.getIsAlerting())
+                    .put("volumes", service.getVolumesList())
+                    .put(
+                        "causes",
+                        service.getCausesList().stream().map(each -> json(each, check)).toList()))
+        .toList();
+  }
+
+  private static Json json(Cause cause, ServicesCheck check) {
+    Cause full = cause.getKind() == Cause.Kind.FEW_MANAGERS ? check.getManagers() : cause;
+    return Json.object()
+        .put("kind", lowerCase(full.getKind()))
+        .put("text", full.getText())
+        .put("next_step", full.getNextStep());
+  }
+
+  private static String lowerCase(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,186 @@
+package dev.trivet.console;
+
+import static dev.trivet.console.ConsoleUser.eventually;
+import static dev.trivet.console.FakeSwarm.bind;
+import static dev.trivet.console.FakeSwarm.volume;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.client.TrivetClient;
+import dev.trivet.proto.api.OpenSessionRequest;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.swarm.docker.Json;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the console shows of a swarm, and what it offers for the volumes of containers. */
+@Tag("long")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ConsoleServicesIT {
+  private SecureCluster cluster;
+  private Browser browser;
+  private FakeSwarm swarm;
+  private TrivetClient root;
+  private ConsoleUser user;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    cluster = new SecureCluster(directory, 3);
+    swarm = new FakeSwarm(directory.resolve("docker.sock"));
+    browser = Browser.start(directory);
+    root = cluster.enableAuthentication();
+    eventually().until(() -> root.cluster().status().getFeatureLevel() == FeatureLevel.HIGHEST);
+    user = new ConsoleUser(browser, "https://" + cluster.endpoint());
+    user.logIn("root", SecureCluster.PASSWORD);
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    try (SecureCluster _ = cluster;
+        FakeSwarm _ = swarm;
+        TrivetClient _ = root) {
+      if (browser != null) {
+        browser.close();
+      }
+    }
+  }
+
+  @AfterEach
+  void noScriptFailed() {
+    assertThat(user.browserErrors()).isEmpty();
+  }
+
+  @Test
+  @Order(1)
+  void withoutReportsThePageSaysWhatTheyNeed() throws Exception {
+    user.click("Services");
+
+    user.sees("No swarm has reported", "volume-driver");
+    user.checksLayout("services-none");
+  }
+
+  @Test
+  @Order(2)
+  void eachServiceHasItsAnswerAndTheVerdictLeadsThere() throws Exception {
+    List.of("shop_db", "blog_data").forEach(name -> root.volumes().create(name, 0, false));
+    swarm.deploy("shop_db", volume("shop_db", "trivet"));
+    swarm.deploy("shop_web", bind("/srv/<img src=x>/uploads") + "," + volume("shop_cache", ""));
+    swarm.deployEarlier("blog_app", volume("blog_data", ""));
+    swarm.setVolumes(2, "{Name: blog_data}");
+    swarm.deployEarlier("portainer", volume("portainer_data", ""));
+    swarm.deploy("proxy", bind("/var/run/docker.sock")).put("Mode", Json.parse("{Global: {}}"));
+    swarm.deploy("metrics", bind("/srv")).child("Labels").put("dev.trivet.local", "true");
+    swarm.report(root);
+
+    user.open("");
+    user.sees("Service blog_app may not survive its server");
+    user.checksLayout("overview-services");
+    user.click("See the services");
+    seesStates("At risk", "At risk", "At risk", "Survives", "Local", "Global");
+    user.sees(
+        "A local volume on host2 has the name of its Trivet volume blog_data",
+        "It can write to /srv/<img src=x>/uploads on its server.",
+        "It raises no alert");
+    user.checksLayout("services");
+
+    user.fill("Filter", "blog_data");
+    seesStates("At risk");
+    swarm.setVolumes(2, "");
+    swarm.report(root);
+    seesStates("Survives");
+
+    user.fill("Filter", "shop_db");
+    swarm.node(1).at("Spec").put("Role", "worker");
+    swarm.report(root);
+    user.sees("The swarm has only 2 managers", "docker node promote SERVER");
+    user.checksLayout("services-managers");
+  }
+
+  @Test
+  @Order(3)
+  void rootGivesAVolumeToTheDriverAndGetsItsLinesForAStack() throws Exception {
+    SecureConsole.addUser(root, "volumes");
+    user.click("shop_db");
+    user.click("Owner");
+    user.fill("Owner", "nobody");
+    user.click("Save");
+    user.sees("not found");
+    user.fill("Owner", " volumes ");
+    user.submit("Save");
+    assertThat(root.volumes().get("shop_db").getOwner()).isEqualTo("volumes");
+
+    user.click("Use in a stack");
+    assertThat(user.valueOf("Lines")).contains("{driver: trivet, name: \"shop_db\"}");
+    user.checksLayout("volume-stack");
+    user.submit("Done");
+
+    root.volumes().create("long".repeat(50), 0, false);
+    user.open("volumes");
+    user.sees("longlong");
+    user.checksLayout("volumes-long-name");
+    assertThat(
+            browser
+                .driver()
+                .executeScript(
+                    "return [...document.querySelectorAll('td .name')]"
+                        + ".find((e) => e.innerText === 'volumes').getClientRects().length"))
+        .isEqualTo(1L);
+  }
+
+  @Test
+  @Order(4)
+  void theAuditLogIsInWordsAndFitsAPhone() throws Exception {
+    user.click("Audit log");
+
+    user.sees("Create volume", "Add user", "Turn authentication on", "Volumes/UpdateVolume");
+    user.checksLayout("audit");
+  }
+
+  @Test
+  @Order(5)
+  void aNodeThatIsDownShowsItsServerItsVolumesAndItsReplacement() throws Exception {
+    var _ =
+        VolumesGrpc.newBlockingStub(root.channel())
+            .openSession(
+                OpenSessionRequest.newBuilder()
+                    .setVolume("shop_db")
+                    .setHolder("host3, volume plugin")
+                    .setTtlMillis(Duration.ofHours(1).toMillis())
+                    .build());
+    cluster.stop("n3");
+
+    user.open("");
+
+    user.sees(
+        "Its server is host3. Still mounted there: shop_db.", "trivet swarm replace-server n3");
+    user.checksLayout("overview-node-down");
+  }
+
+  @Test
+  @Order(6)
+  void otherUsersSeeNoServices() {
+    user.logIn("volumes", SecureCluster.PASSWORD);
+    assertThat(user.texts("aside a")).doesNotContain("Services");
+
+    user.open("services");
+
+    user.sees("You do not have permission");
+  }
+
+  private void seesStates(String... states) {
+    eventually()
+        .untilAsserted(() -> assertThat(user.texts(".services .badge")).containsExactly(states));
+  }
+}

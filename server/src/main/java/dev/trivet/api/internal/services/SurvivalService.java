@@ -1,0 +1,69 @@
+package dev.trivet.api.internal.services;
+
+import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.edge.Calls;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.DriverRole;
+import dev.trivet.proto.internal.services.CheckRequest;
+import dev.trivet.proto.internal.services.Reported;
+import dev.trivet.proto.internal.services.ServerReport;
+import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.proto.internal.services.ServicesGrpc;
+import dev.trivet.proto.log.Command;
+import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.cluster.ServerReports;
+import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.store.ReadView;
+import dev.trivet.store.Store;
+import io.grpc.stub.StreamObserver;
+import java.time.InstantSource;
+
+/** Trivet's service Services. Methods block. */
+public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
+  private final CommandLog log;
+  private final Store store;
+  private final AuthInterceptor auth;
+  private final InstantSource clock;
+
+  public SurvivalService(CommandLog log, Store store, AuthInterceptor auth, InstantSource clock) {
+    this.log = log;
+    this.store = store;
+    this.auth = auth;
+    this.clock = clock;
+  }
+
+  @Override
+  public void report(ServerReport report, StreamObserver<Reported> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          // Apply checks both again, but by then a rejected report would be in every node's log.
+          Calls.awaitBarrier(log.readBarrier());
+          try (ReadView view = store.view()) {
+            auth.caller().requireRootOrRole(view, DriverRole.NAME);
+          }
+          String fault = ServerReports.fault(report);
+          if (fault != null) {
+            throw ErrorCode.INVALID_ARGUMENT.exception(fault);
+          }
+          Command command = Command.newBuilder().setServerReport(report).build();
+          var _ = Calls.accepted(Calls.await(log.propose(command)));
+          return Reported.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void check(CheckRequest request, StreamObserver<ServicesCheck> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          try (ReadView view = store.view()) {
+            return SurvivalCheck.of(
+                view,
+                VolumeQueries.volumes(view),
+                request.hasSwarm() ? request.getSwarm() : null,
+                clock.millis());
+          }
+        });
+  }
+}
