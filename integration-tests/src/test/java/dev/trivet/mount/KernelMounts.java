@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.mount.internal.caches.KernelVersion;
 import dev.trivet.mount.kernel.MountOptions;
+import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.mount.resume.RequestObserver;
+import dev.trivet.mount.shared.SharedMount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +34,12 @@ abstract class KernelMounts {
   private final List<Mounted> mounts = new ArrayList<>();
   private final List<Process> programs = new ArrayList<>();
 
-  record Mounted(VolumeMount mount, FaultyChannel channel) {
+  record Mounted(VolumeMount mount, FaultyChannel channel, FileSystemSource files) {
+    /** How many changes of other mounts have waited until a name had expired in this one. */
+    long delayedChanges() {
+      return ((SharedMount) files).files().sharing().delayedChanges();
+    }
+
     Path directory() {
       return mount.mountpoint();
     }
@@ -83,13 +91,27 @@ abstract class KernelMounts {
             "test",
             Duration.ofMinutes(10),
             System::nanoTime);
-    mounts.add(
-        new Mounted(
-            new VolumeMount(
-                LocalMount.open(
-                    directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer)),
-            channel));
+    LocalMount mount =
+        LocalMount.open(directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer);
+    mounts.add(new Mounted(new VolumeMount(mount), channel, mount.files()));
     return mounts.getLast();
+  }
+
+  /** Three mounts that behave as on a version of Linux, or as on the running one if it is empty. */
+  List<Mounted> mountThrice(String volume, String linux, RequestObserver observer)
+      throws IOException {
+    try {
+      if (!linux.isEmpty()) {
+        System.setProperty(KernelVersion.PROPERTY, linux);
+      }
+      List<Mounted> three = new ArrayList<>();
+      while (three.size() < 3) {
+        three.add(mount(volume, observer, true));
+      }
+      return three;
+    } finally {
+      System.clearProperty(KernelVersion.PROPERTY);
+    }
   }
 
   /** Also has the framed connections that a replicated journal needs, which get no faults. */

@@ -82,6 +82,10 @@ final class LocalMount implements ServedMount {
         mountpoint, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, RequestObserver.NONE);
   }
 
+  FileSystemSource files() {
+    return files;
+  }
+
   /** Opens a session that another process can resume. */
   static VolumeSession attachResumable(TrivetClient client, String volume, String holder) {
     OpenSessionRequest.Builder request =

@@ -168,6 +168,7 @@ public final class ResumableMount {
         VolumeFileSystem fileSystem = new VolumeFileSystem(session, files, tracker);
         fileSystem.negotiated(file.has(Flag.SETXATTR_FLAGS));
         fileSystem.restore(state, base, file.has(Flag.DISTRUSTS_PAGES));
+        fileSystem.restoreListings(file.listings());
         FuseConnection connection =
             FuseConnection.resume(
                 place.mountpoint(), anchor, saved == null ? null : queue, fileSystem);

@@ -182,7 +182,8 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   /**
    * The kernel ignores a notification for an inode that it does not know yet, so another mount's
-   * change that overtakes the response would go unnoticed.
+   * change that overtakes the response would go unnoticed. The front end may allow more if it
+   * guards against that.
    */
   @Override
   public int entryAttributeSeconds() {
@@ -256,12 +257,20 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public void unlink(long parent, ByteString name) {
+    beforeRemoval(parent, name);
     names.unlink(parent, name);
   }
 
   @Override
   public void removeDirectory(long parent, ByteString name) {
+    beforeRemoval(parent, name);
     names.removeDirectory(parent, name);
+  }
+
+  private void beforeRemoval(long parent, ByteString name) {
+    if (sharing != null) {
+      sharing.beforeRemoval(parent, name);
+    }
   }
 
   @Override

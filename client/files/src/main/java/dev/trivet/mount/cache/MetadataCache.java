@@ -259,6 +259,18 @@ public final class MetadataCache {
     return entry != null && entry.value.inode() == number;
   }
 
+  /** The last known attributes of a directory, if the cache knows that it lacks a name. */
+  @Internal
+  public synchronized @Nullable Attributes directoryWithout(long parent, ByteString name) {
+    Inode inode = entries.peek(parent);
+    if (inode == null || inode.validUntil == Inode.NEVER) {
+      return null;
+    }
+    Directory.Name entry = inode.directory().get(name);
+    boolean isMissing = entry == null ? inode.directory().excludes(name) : entry.value.inode() == 0;
+    return isMissing ? inode.attributes() : null;
+  }
+
   /** The inode that a name refers to; null if there is no such name. */
   public @Nullable Inode find(Inode parent, ByteString name) {
     Directory directory = parent.directory();

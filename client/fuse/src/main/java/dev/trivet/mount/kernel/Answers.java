@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.internal.Internal;
 import dev.trivet.posix.Modes;
 import java.nio.ByteBuffer;
 
@@ -10,6 +11,9 @@ public final class Answers {
 
   /** Reads and writes of the handle bypass the page cache. */
   public static final int FOPEN_DIRECT_IO = 1;
+
+  /** The handle of a directory fills and reads the kernel's copy of its listing. */
+  @Internal public static final int FOPEN_CACHE_DIR = 1 << 3;
 
   /** Closing the handle sends no FLUSH. Ignored before Linux 5.16. */
   public static final int FOPEN_NOFLUSH = 1 << 5;

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.internal.Internal;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -47,7 +48,22 @@ public final class KernelChannel implements KernelCache {
 
   @Override
   public void dropAttributes(long inode) {
-    invalidate(inode, -1);
+    var _ = tryDropAttributes(inode);
+  }
+
+  /** As {@link #dropAttributes}; returns false if the kernel does not know the inode. */
+  @Internal
+  public boolean tryDropAttributes(long inode) {
+    return invalidate(inode, -1);
+  }
+
+  /**
+   * Drops the cached listing of a directory. Waits while a program's read copies from it. No
+   * request holds its pages, unlike those of a file.
+   */
+  @Internal
+  public void dropListing(long directory) {
+    var _ = invalidate(directory, 0);
   }
 
   /**
@@ -56,20 +72,20 @@ public final class KernelChannel implements KernelCache {
   @Deprecated
   @Override
   public void dropPages(long inode, long offset) {
-    invalidate(inode, offset);
+    var _ = invalidate(inode, offset);
   }
 
-  private void invalidate(long inode, long offset) {
+  private boolean invalidate(long inode, long offset) {
     // fuse_notify_inval_inode_out. A length of 0 reaches to the end of the file.
     ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder());
-    send(FUSE_NOTIFY_INVAL_INODE, 0, body.putLong(inode).putLong(offset).putLong(0).flip());
+    return send(FUSE_NOTIFY_INVAL_INODE, 0, body.putLong(inode).putLong(offset).putLong(0).flip());
   }
 
   /** Sends the deferred response to a write. */
   public void respondWritten(long unique, int bytes) {
     ByteBuffer body = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
     Answers.written(body, bytes);
-    send(0, unique, body.flip());
+    var _ = send(0, unique, body.flip());
   }
 
   /**
@@ -78,7 +94,7 @@ public final class KernelChannel implements KernelCache {
    * @param errno positive, or 0 for success
    */
   public void respond(long unique, int errno) {
-    send(-errno, unique, ByteBuffer.allocate(0));
+    var _ = send(-errno, unique, ByteBuffer.allocate(0));
   }
 
   /**
@@ -109,17 +125,18 @@ public final class KernelChannel implements KernelCache {
     return running.isInterrupted(unique);
   }
 
-  private void send(int code, long unique, ByteBuffer body) {
+  /** Returns false if the kernel does not know the inode, or has stopped waiting. */
+  private boolean send(int code, long unique, ByteBuffer body) {
     lock.readLock().lock();
     try (Arena arena = Arena.ofConfined()) {
-      if (!isClosed) {
-        int length = HEADER_BYTES + body.remaining();
-        MemorySegment out = arena.allocate(length, 8);
-        ByteBuffer message = out.asByteBuffer().order(ByteOrder.nativeOrder());
-        message.putInt(length).putInt(code).putLong(unique).put(body);
-        // Fails only if the kernel does not know the inode or has stopped waiting.
-        var _ = Libc.write(arena.allocate(Libc.CALL_STATE), descriptor, out, length);
+      if (isClosed) {
+        return false;
       }
+      int length = HEADER_BYTES + body.remaining();
+      MemorySegment out = arena.allocate(length, 8);
+      ByteBuffer message = out.asByteBuffer().order(ByteOrder.nativeOrder());
+      message.putInt(length).putInt(code).putLong(unique).put(body);
+      return Libc.write(arena.allocate(Libc.CALL_STATE), descriptor, out, length) >= 0;
     } finally {
       lock.readLock().unlock();
     }

@@ -264,6 +264,11 @@ public final class Request {
     return answer.body().getLong(offset);
   }
 
+  /** What was put into {@link #reply()}, which ends at the buffer's position. */
+  ByteBuffer filledReply() {
+    return answer.body();
+  }
+
   /** Sends what was put into {@link #reply()}. */
   public void send() {
     send(0, answer.body().position());

@@ -1,5 +1,6 @@
 package dev.trivet.mount.resume;
 
+import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.ResumeFile.Flag;
@@ -43,6 +44,10 @@ public final class MountTracker implements RequestObserver {
   public void begin(Request request) {
     if (request.opcode() == Opcode.RELEASE) {
       file.removeHandle(request.node());
+    } else if (request.opcode() == Opcode.RELEASEDIR) {
+      if (KernelListings.isCaching(request.body().getLong(0))) {
+        file.removeListing(request.node());
+      }
     } else if (isChange(request)) {
       synchronized (this) {
         runningChanges++;
@@ -65,6 +70,11 @@ public final class MountTracker implements RequestObserver {
       case Opcode.OPEN -> file.addHandle(request.node(), false);
       case Opcode.CREATE, Opcode.TMPFILE ->
           file.addHandle(request.replyLong(0), opcode == Opcode.TMPFILE);
+      case Opcode.OPENDIR -> {
+        if (KernelListings.isCaching(request.replyLong(0))) {
+          file.addListing(request.node());
+        }
+      }
       case Opcode.FSYNC, Opcode.FSYNCDIR -> markIfClean();
       default -> {}
     }

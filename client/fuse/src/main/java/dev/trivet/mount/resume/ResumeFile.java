@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -18,13 +19,14 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A mount's session and open files, in a mapped file. It is current whenever the process dies, and
  * costs no system call per request. It need not survive a reboot, so it is never synced.
  *
- * <p>The file is a header and a table with one slot for each open inode. Thread-safe; changes after
- * {@link #close} are ignored.
+ * <p>The file is a header and a table with one slot for each open file, and for each open directory
+ * whose listing the kernel may cache. Thread-safe; changes after {@link #close} are ignored.
  */
 public final class ResumeFile implements AutoCloseable {
   /** An open file. */
@@ -63,6 +65,10 @@ public final class ResumeFile implements AutoCloseable {
   private static final int HANDLES_OFFSET = 8;
   private static final int TEMPORARY_OFFSET = 12;
   private static final int SLOT_BYTES = 16;
+
+  /** In the place of that 1, for a directory. It has no handles, so older versions skip it. */
+  private static final int LISTING = 2;
+
   private static final int MAX_SLOTS = 1 << 20;
   private static final long FILE_BYTES = HEADER_BYTES + (long) MAX_SLOTS * SLOT_BYTES;
   private static final int GROWTH_BYTES = 4096;
@@ -73,6 +79,9 @@ public final class ResumeFile implements AutoCloseable {
 
   /** The offset of each open inode's slot. */
   private final Map<Long, Long> slots = new HashMap<>();
+
+  /** The same for the directories. */
+  private final Map<Long, Long> listingSlots = new HashMap<>();
 
   private final Deque<Long> freeSlots = new ArrayDeque<>();
   private boolean isClosed;
@@ -118,6 +127,8 @@ public final class ResumeFile implements AutoCloseable {
     for (long slot = offset(0); slot < offset(count); slot += SLOT_BYTES) {
       if (file.handles(slot) > 0) {
         file.slots.put(file.content.get(JAVA_LONG, slot), slot);
+      } else if (file.content.get(JAVA_INT, slot + TEMPORARY_OFFSET) == LISTING) {
+        file.listingSlots.put(file.content.get(JAVA_LONG, slot), slot);
       } else {
         file.freeSlots.add(slot);
       }
@@ -188,17 +199,45 @@ public final class ResumeFile implements AutoCloseable {
     }
     Long slot = slots.get(inode);
     if (slot == null) {
-      try {
-        slot = freeSlots.isEmpty() ? addSlot() : freeSlots.removeLast();
-      } catch (IOException _) {
-        set(Flag.INCOMPLETE, true);
-        return;
-      }
-      slots.put(inode, slot);
-      content.set(JAVA_LONG, slot, inode);
-      content.set(JAVA_INT, slot + TEMPORARY_OFFSET, isTemporary ? 1 : 0);
+      slot = takeSlot(slots, inode, isTemporary ? 1 : 0);
     }
-    content.set(JAVA_INT, slot + HANDLES_OFFSET, handles(slot) + 1);
+    if (slot != null) {
+      content.set(JAVA_INT, slot + HANDLES_OFFSET, handles(slot) + 1);
+    }
+  }
+
+  synchronized void addListing(long directory) {
+    if (!isClosed && !listingSlots.containsKey(directory)) {
+      var _ = takeSlot(listingSlots, directory, LISTING);
+    }
+  }
+
+  synchronized void removeListing(long directory) {
+    Long slot = listingSlots.remove(directory);
+    if (slot != null && !isClosed) {
+      content.set(JAVA_INT, slot + TEMPORARY_OFFSET, 0);
+      freeSlots.add(slot);
+    }
+  }
+
+  /** The directories that have an open handle through which the kernel caches their listing. */
+  @Internal
+  public synchronized List<Long> listings() {
+    return List.copyOf(listingSlots.keySet());
+  }
+
+  /** Null if the table is full. */
+  private @Nullable Long takeSlot(Map<Long, Long> taken, long inode, int kind) {
+    try {
+      long slot = freeSlots.isEmpty() ? addSlot() : freeSlots.removeLast();
+      taken.put(inode, slot);
+      content.set(JAVA_LONG, slot, inode);
+      content.set(JAVA_INT, slot + TEMPORARY_OFFSET, kind);
+      return slot;
+    } catch (IOException _) {
+      set(Flag.INCOMPLETE, true);
+      return null;
+    }
   }
 
   private Long addSlot() throws IOException {

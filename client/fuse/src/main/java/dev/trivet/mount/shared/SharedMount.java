@@ -6,6 +6,10 @@ import dev.trivet.files.internal.MountState;
 import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.files.internal.sharing.FrontEnd;
+import dev.trivet.internal.Internal;
+import dev.trivet.mount.internal.caches.EntryAttributes;
+import dev.trivet.mount.internal.caches.KernelListings;
+import dev.trivet.mount.internal.caches.KernelVersion;
 import dev.trivet.mount.kernel.KernelCache;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.posix.FileSystem;
@@ -17,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A mount of a shared volume: its file system, and the kernel's pages, which follow the changes of
@@ -45,6 +50,12 @@ public final class SharedMount implements FileSystemSource {
   private final KernelPages pages;
   private final MappedWrites mapped;
   private final FrontEnd kernel = new Kernel();
+  private final EntryAttributes entryAttributes =
+      new EntryAttributes(this::tryDropAttributes, System::nanoTime, KernelVersion.running());
+
+  // Null until the kernel is connected.
+  private volatile @Nullable KernelChannel channel;
+  private volatile @Nullable KernelListings listings;
 
   private SharedMount(MountState state) {
     files = new VolumeFiles(state);
@@ -114,8 +125,25 @@ public final class SharedMount implements FileSystemSource {
    * @param kernel the {@link KernelChannel} of the mount
    */
   public void connect(KernelCache kernel) {
+    channel = (KernelChannel) kernel;
     pages.connect((KernelChannel) kernel);
     files.openFiles().all().forEach(file -> pages.changed(file.number(), () -> true));
+  }
+
+  /** Passes the other mounts' changes on to the kernel's listings. */
+  @Internal
+  public void connectListings(KernelListings listings) {
+    this.listings = listings;
+  }
+
+  @Internal
+  public EntryAttributes entryAttributes() {
+    return entryAttributes;
+  }
+
+  private boolean tryDropAttributes(long inode) {
+    KernelChannel connected = channel;
+    return connected == null || connected.tryDropAttributes(inode);
   }
 
   private boolean isOpen(long inode) {
@@ -192,6 +220,8 @@ public final class SharedMount implements FileSystemSource {
   /** As {@link KernelPages#awaitCurrent(long)}, before a process gets a lock. */
   public void refreshPages(long inode) throws InterruptedException {
     long position = files.sharing().position();
+    // A notification that is repeated later would make the kernel ignore the size that it fetches.
+    var _ = entryAttributes.hasDropped(position);
     pages.awaitCurrent(inode);
     mapped.refreshed(position);
   }
@@ -223,11 +253,26 @@ public final class SharedMount implements FileSystemSource {
       change
           .getWrittenList()
           .forEach(inode -> mapped.writtenElsewhere(inode, change.getPosition()));
-      change.getInodesList().forEach(inode -> pages.changed(inode, () -> isOpen(inode)));
+      KernelListings connected = listings;
+      for (long inode : change.getInodesList()) {
+        entryAttributes.changed(inode, change.getPosition());
+        pages.changed(inode, () -> isOpen(inode));
+        if (connected != null) {
+          connected.changed(inode, change.getPosition());
+        }
+      }
+    }
+
+    @Override
+    public boolean hasDropped(long position) {
+      KernelListings connected = listings;
+      return entryAttributes.hasDropped(position)
+          && (connected == null || connected.hasDropped(position));
     }
 
     @Override
     public void tick() {
+      entryAttributes.removeDelivered();
       reportConflict();
     }
   }

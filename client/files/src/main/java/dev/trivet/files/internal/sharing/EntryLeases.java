@@ -21,12 +21,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the names that the kernel has cached, so that their removal by another mount is
- * acknowledged only when they have expired there.
+ * Tracks the names that the kernel has cached, present or missing, so that their removal or
+ * creation by another mount is acknowledged only when they have expired there.
  *
  * <p>The kernel could be told to drop a name, but for that it locks the directory. A request that
  * holds this lock may be waiting for the other mount, which would then wait for this one. To keep
@@ -46,19 +47,25 @@ final class EntryLeases {
 
   private static final int MAX_LEASES = 65_536;
 
-  /** On all names of one inode, or on some in one directory. */
+  private static final int MAX_MISSING_LEASES = 4096;
+
+  /** On all names of one inode, on some in one directory, or on a missing name. */
   private static final class Lease {
     int unsentResponses;
     long endNanos;
   }
 
-  private record Revoked(long position, Lease lease) {}
+  private record Name(long parent, ByteString name) {}
+
+  /** What the acknowledgement of a change waits for. */
+  private record Revoked(long position, BooleanSupplier isOver) {}
 
   private final MetadataCache cache;
   private final Ownership ownership;
   private final LongSupplier nanoTime;
   private final RecentInodes changedByOthers;
   private final RecentInodes volatileDirectories;
+  private final MissingNames missingNames;
 
   /** On whatever was looked up while the mount was alone, missing names included. */
   private final Lease anyName = new Lease();
@@ -66,9 +73,16 @@ final class EntryLeases {
   /** By inode, and by the negated number of a directory; oldest first. */
   @GuardedBy("this") private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
 
+  /** Oldest first. */
+  @GuardedBy("this") private final SequencedMap<Name, Lease> missing = new LinkedHashMap<>();
+
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
   @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
+
+  @GuardedBy("this") private long delayedChanges;
+
+  @GuardedBy("this") private long lastDelayed;
 
   /**
    * @param nanoTime the clock by which the kernel expires names
@@ -79,6 +93,7 @@ final class EntryLeases {
     this.nanoTime = nanoTime;
     this.changedByOthers = new RecentInodes(nanoTime);
     this.volatileDirectories = new RecentInodes(nanoTime);
+    this.missingNames = new MissingNames(nanoTime);
     LockOrder.register(LockRank.FRONT_END, this);
   }
 
@@ -90,8 +105,11 @@ final class EntryLeases {
       addToResponse(anyName);
       return true;
     }
-    if (found == null || volatileDirectories.contains(parent, VOLATILE)) {
+    if (volatileDirectories.contains(parent, VOLATILE)) {
       return false;
+    }
+    if (found == null) {
+      return grantMissing(new Name(parent, name), nowEpochNanos);
     }
     boolean isYoung =
         !Modes.isDirectory(found) && nowEpochNanos - found.getChangeTimeNanos() < YOUNG.toNanos();
@@ -109,9 +127,29 @@ final class EntryLeases {
     return true;
   }
 
+  @GuardedBy("this") private boolean grantMissing(Name name, long nowEpochNanos) {
+    removeExpired();
+    // As for a present name, either this check fails or the change finds the lease.
+    Attributes directory = cache.directoryWithout(name.parent(), name.name());
+    if (directory == null || missing.size() >= MAX_MISSING_LEASES || leases.size() >= MAX_LEASES) {
+      return false;
+    }
+    Duration age = Duration.ofNanos(nowEpochNanos - directory.getChangeTimeNanos());
+    if (!missingNames.deservesLease(name.parent(), name.name(), age)) {
+      return false;
+    }
+    addToResponse(renew(missing, name));
+    addToResponse(lease(-name.parent()));
+    return true;
+  }
+
   private synchronized Lease lease(long key) {
-    Lease lease = Objects.requireNonNullElseGet(leases.get(key), Lease::new);
-    leases.putLast(key, lease);
+    return renew(leases, key);
+  }
+
+  private static <K> Lease renew(SequencedMap<K, Lease> all, K key) {
+    Lease lease = Objects.requireNonNullElseGet(all.get(key), Lease::new);
+    all.putLast(key, lease);
     return lease;
   }
 
@@ -126,6 +164,15 @@ final class EntryLeases {
     lease(-directory).endNanos = nanoTime.getAsLong() + LEASE.toNanos();
   }
 
+  /**
+   * The kernel has asked to remove or move a name, so it no longer takes it for missing. That saves
+   * the next holder of a lock file the wait for this mount's earlier lookup.
+   */
+  synchronized void removing(long parent, ByteString name) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
+    missing.remove(new Name(parent, name));
+  }
+
   /** Whether the kernel may have cached a name of a directory. */
   synchronized boolean hasNameIn(long directory) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
@@ -135,8 +182,13 @@ final class EntryLeases {
 
   synchronized void removeExpired() {
     assert LockOrder.mayTake(LockRank.FRONT_END);
-    while (!leases.isEmpty() && isOver(leases.firstEntry().getValue())) {
-      leases.pollFirstEntry();
+    removeExpired(leases);
+    removeExpired(missing);
+  }
+
+  private void removeExpired(SequencedMap<?, Lease> all) {
+    while (!all.isEmpty() && isOver(all.firstEntry().getValue())) {
+      all.pollFirstEntry();
     }
   }
 
@@ -159,25 +211,63 @@ final class EntryLeases {
     assert LockOrder.mayTake(LockRank.FRONT_END);
     changedByOthers.addAll(change.getNamesList().stream().map(NameChange::getParent).toList());
     for (NameChange name : change.getNamesList()) {
-      Lease lease = leases.remove(name.getPreviousInode());
-      if (lease != null && !isOver(lease)) {
-        revoked.add(new Revoked(change.getPosition(), lease));
-        volatileDirectories.addAll(List.of(name.getParent()));
+      long parent = name.getParent();
+      if (awaitLease(change.getPosition(), leases.remove(name.getPreviousInode()))) {
+        volatileDirectories.addAll(List.of(parent));
+      }
+      if (name.getInode() != 0
+          && awaitLease(change.getPosition(), missing.remove(new Name(parent, name.getName())))) {
+        missingNames.delayed(parent);
       }
     }
+  }
+
+  /** Returns false if there is nothing to wait for. */
+  @GuardedBy("this") private boolean awaitLease(long position, @Nullable Lease lease) {
+    if (lease == null || isOver(lease)) {
+      return false;
+    }
+    await(position, () -> isOver(lease));
+    delayedChanges += position == lastDelayed ? 0 : 1;
+    lastDelayed = position;
+    return true;
+  }
+
+  /** Must be called for each change of any mount. */
+  void observe(VolumeChange change) {
+    for (NameChange name : change.getNamesList()) {
+      if (name.getInode() != 0) {
+        missingNames.added(name.getParent(), name.getName());
+      }
+    }
+  }
+
+  /**
+   * Delays the acknowledgement of the change that is being applied.
+   *
+   * @param isOver called under this object's lock; must not block
+   */
+  synchronized void await(long position, BooleanSupplier isOver) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
+    revoked.add(new Revoked(position, isOver));
+  }
+
+  /** How many changes of other mounts have had to wait for a lease of this one. */
+  synchronized long delayedChanges() {
+    return delayedChanges;
   }
 
   /** The kernel may have cached any name until now, which all later changes must wait for. */
   synchronized void revokeAll(long nextPosition) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
     anyName.endNanos = nanoTime.getAsLong() + LEASE.toNanos();
-    revoked.add(new Revoked(nextPosition, anyName));
+    await(nextPosition, () -> isOver(anyName));
   }
 
   /** The last of the applied changes that has outdated no name in the kernel's cache. */
   synchronized long acknowledgeable(long applied) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
-    while (!revoked.isEmpty() && isOver(revoked.getFirst().lease())) {
+    while (!revoked.isEmpty() && revoked.getFirst().isOver().getAsBoolean()) {
       revoked.removeFirst();
     }
     return revoked.isEmpty() ? applied : Math.min(applied, revoked.getFirst().position() - 1);

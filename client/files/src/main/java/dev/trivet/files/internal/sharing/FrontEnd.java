@@ -18,6 +18,14 @@ public interface FrontEnd {
   void changed(VolumeChange change);
 
   /**
+   * Whether all is dropped that the changes up to a position have outdated. Until then they are not
+   * acknowledged, and this is called again. Must not block.
+   */
+  default boolean hasDropped(long position) {
+    return true;
+  }
+
+  /**
    * Whether an inode that is not open must yet not be delegated to another mount. Must not block.
    */
   default boolean isInUse(long inode) {

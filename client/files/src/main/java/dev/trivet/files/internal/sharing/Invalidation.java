@@ -21,16 +21,21 @@ record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, Front
     parts.cache().apply(change);
     parts.changes().replacedNames().observe(change.getNamesList());
     grants.observe(change);
+    parts.leases().observe(change);
     if (change.getIsOwn()) {
       return;
     }
     parts.leases().revoke(change);
     assert LockOrder.mayTake(LockRank.FRONT_END);
     frontEnd.changed(change);
+    long position = change.getPosition();
+    if (!frontEnd.hasDropped(position)) {
+      parts.leases().await(position, () -> frontEnd.hasDropped(position));
+    }
     // The cache has dropped the offered inodes, so any later use reads them, which ends the offer.
     List<Long> used = change.getOfferedList().stream().filter(this::isInUse).toList();
     if (!used.isEmpty()) {
-      acknowledger.decline(change.getPosition(), used);
+      acknowledger.decline(position, used);
     }
   }
 

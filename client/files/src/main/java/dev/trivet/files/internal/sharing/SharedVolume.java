@@ -172,8 +172,19 @@ public final class SharedVolume {
     parts.leases().responded();
   }
 
+  /** How many changes of other mounts have had to wait until a cached name had expired. */
+  public long delayedChanges() {
+    return parts.leases().delayedChanges();
+  }
+
+  /** The front end has found a name, and is about to remove it. */
+  public void beforeRemoval(long parent, ByteString name) {
+    parts.leases().removing(parent, name);
+  }
+
   /** Must precede each rename, because the front end's cached names move with it. */
   public void beforeRename(Rename rename) {
+    beforeRemoval(rename.getOldParent(), rename.getOldName());
     if (rename.getOldParent() != rename.getNewParent()) {
       parts.leases().movingInto(rename.getNewParent());
       parts.leases().movingInto(rename.getOldParent());

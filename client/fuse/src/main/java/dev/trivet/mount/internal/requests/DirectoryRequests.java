@@ -1,11 +1,16 @@
 package dev.trivet.mount.internal.requests;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
@@ -18,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Requests on open directories. Positions 0 and 1 are the directory and its parent; position {@code
@@ -35,6 +41,25 @@ final class DirectoryRequests {
 
   /** Bounded by the system's limit of open files. */
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
+
+  /** Null until the kernel is connected, which precedes its first request. */
+  private @Nullable KernelListings listings;
+
+  KernelListings connect(KernelChannel kernel) {
+    listings =
+        new KernelListings(
+            kernel::dropListing,
+            drop -> Thread.ofPlatform().daemon().name("volume-listing").start(drop),
+            System::nanoTime);
+    return listings;
+  }
+
+  /** As {@link KernelListings#changedUnnoticed}. */
+  void changedUnnoticed() {
+    if (listings != null) {
+      listings.changedUnnoticed();
+    }
+  }
 
   /** No request may be running. */
   List<OpenDirectory> save() {
@@ -57,19 +82,53 @@ final class DirectoryRequests {
     }
   }
 
-  void open(Request request) {
-    long handle = handles.incrementAndGet();
-    streams.put(handle, new DirectoryStream(RETAINED_BYTES));
-    Answers.opened(request.reply(), handle, 0);
+  void open(FileSystem files, Request request) {
+    long directory = request.node();
+    // A caching handle's stream has the names of the kernel's copy, in case that is lost midway.
+    DirectoryStream stream = new DirectoryStream(RETAINED_BYTES);
+    boolean isCaching =
+        listings != null && listings.open(directory, () -> content(files, directory, stream));
+    long handle = handles.incrementAndGet() | (isCaching ? KernelListings.CACHING_HANDLE : 0);
+    streams.put(handle, stream);
+    // Any other open would drop the caching handle's listing.
+    int options = Answers.FOPEN_KEEP_CACHE | (isCaching ? Answers.FOPEN_CACHE_DIR : 0);
+    Answers.opened(request.reply(), handle, options);
+  }
+
+  /** A digest of what a stream lists; null if it has too many names or cannot be read. */
+  private static @Nullable HashCode content(
+      FileSystem files, long directory, DirectoryStream stream) {
+    try {
+      Hasher digest = Hashing.sha256().newHasher().putLong(files.parent(directory));
+      for (int number = 0; number <= KernelListings.MAX_NAMES; number++) {
+        DirectoryName listed = stream.get(number, after -> files.list(directory, after));
+        if (listed == null) {
+          return digest.hash();
+        }
+        digest.putLong(listed.inode()).putInt(listed.name().size());
+        digest.putBytes(listed.name().asReadOnlyByteBuffer());
+      }
+      return null;
+    } catch (TrivetException | ErrnoException _) {
+      // A read of the directory reports that.
+      return null;
+    }
   }
 
   void release(Request request) {
-    close(request.body().getLong(0));
+    close(request.node(), request.body().getLong(0));
     request.reply();
   }
 
   /** Forgets a handle that {@link #open} returned. */
-  void close(long handle) {
+  void close(long directory, long handle) {
+    if (listings != null && KernelListings.isCaching(handle)) {
+      listings.close(directory);
+    }
+    close(handle);
+  }
+
+  private void close(long handle) {
     DirectoryStream stream = streams.remove(handle);
     if (stream != null) {
       synchronized (stream) {
@@ -108,6 +167,7 @@ final class DirectoryRequests {
     try {
       synchronized (stream) {
         if (position == 0) {
+          beginListing(request);
           stream.rewind();
         }
         stream.lastRead = Math.max(0, position - FIRST_NAME);
@@ -121,6 +181,30 @@ final class DirectoryRequests {
         throw e;
       }
       reply.clear();
+    }
+    if (reply.position() == 0) {
+      endListing(files, request, stream, position <= FIRST_NAME + KernelListings.MAX_NAMES);
+    }
+  }
+
+  private void beginListing(Request request) {
+    if (listings != null && KernelListings.isCaching(request.body().getLong(0))) {
+      listings.beginFill(request.node());
+    }
+  }
+
+  private void endListing(
+      FileSystem files, Request request, DirectoryStream stream, boolean isSmall) {
+    if (listings == null) {
+      return;
+    }
+    long directory = request.node();
+    if (KernelListings.isCaching(request.body().getLong(0))) {
+      synchronized (stream) {
+        listings.endFill(directory, isSmall ? content(files, directory, stream) : null);
+      }
+    } else if (isSmall) {
+      listings.listed(directory);
     }
   }
 

@@ -6,10 +6,13 @@ import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.mount.internal.caches.EntryAttributes;
+import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.RequestHandler;
+import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
@@ -50,6 +53,7 @@ public final class VolumeFileSystem implements RequestHandler {
   private final RequestObserver observer;
   private final NameRequests names;
   private final FileRequests bytes;
+
   private final AttributeRequests attributes = new AttributeRequests();
   private final RangeRequests ranges = new RangeRequests();
   private final XattrRequests xattrs = new XattrRequests();
@@ -63,6 +67,9 @@ public final class VolumeFileSystem implements RequestHandler {
 
   /** Of the previous process; they are taken on once the kernel is connected. */
   private List<LockRequest> inheritedLockRequests = List.of();
+
+  /** The directories on which the previous process has left a caching handle open. */
+  private List<Long> inheritedListings = List.of();
 
   /**
    * @param source of the same session
@@ -143,6 +150,8 @@ public final class VolumeFileSystem implements RequestHandler {
   }
 
   private void respond(FileSystem files, Request request, boolean hasMappedPages) {
+    EntryAttributes guard = guardOf(request);
+    long begun = guard == null ? 0 : guard.begin();
     int errno;
     try {
       errno = answer(files, request, hasMappedPages) ? 0 : Errno.ENOSYS;
@@ -172,13 +181,30 @@ public final class VolumeFileSystem implements RequestHandler {
       request.sendError(Errno.EIO);
     } else if (errno != 0) {
       request.sendError(errno);
+    } else if (guard != null) {
+      guard.send(begun, SentEntry.allIn(request), request::send);
     } else {
       bytes.send(request);
+    }
+    if (Opcode.isChange(request.opcode())
+        && (errno == Errno.EIO || isUncertain || request.isAbandoned())) {
+      directories.changedUnnoticed();
     }
     if (errno == 0 && (isUncertain || request.isAbandoned())) {
       mapped.files().undone(request);
       undoOpening(files, request);
     }
+  }
+
+  /** Null unless the request finds attributes that another mount may change. */
+  private @Nullable EntryAttributes guardOf(Request request) {
+    // The hidden directory for dropping pages has a negative node id, and sets its own times.
+    boolean findsEntries =
+        (request.opcode() == Opcode.LOOKUP || request.opcode() == Opcode.READDIRPLUS)
+            && request.node() > 0;
+    return findsEntries && source instanceof SharedMount shared && !shared.isAlone()
+        ? shared.entryAttributes()
+        : null;
   }
 
   /** The kernel never closes a file whose open it saw fail. */
@@ -187,7 +213,7 @@ public final class VolumeFileSystem implements RequestHandler {
       case Opcode.OPEN -> undoOpening(files, request.node());
       // The unsent response begins with the inode, or with the handle.
       case Opcode.CREATE, Opcode.TMPFILE -> undoOpening(files, request.replyLong(0));
-      case Opcode.OPENDIR -> directories.close(request.replyLong(0));
+      case Opcode.OPENDIR -> directories.close(request.node(), request.replyLong(0));
       default -> {}
     }
   }
@@ -235,7 +261,7 @@ public final class VolumeFileSystem implements RequestHandler {
       case Opcode.FLUSH -> bytes.flush(files, request);
       case Opcode.FSYNC -> bytes.sync(files, request);
       case Opcode.RELEASE -> bytes.release(files, request);
-      case Opcode.OPENDIR -> directories.open(request);
+      case Opcode.OPENDIR -> directories.open(files, request);
       case Opcode.READDIR -> directories.read(files, request, false);
       case Opcode.READDIRPLUS -> directories.read(files, request, true);
       case Opcode.FSYNCDIR -> directories.sync(files, request);
@@ -267,13 +293,16 @@ public final class VolumeFileSystem implements RequestHandler {
   @Override
   public void connected(KernelChannel kernel) {
     mapped.connect(kernel);
+    KernelListings listings = directories.connect(kernel);
     if (source instanceof SharedMount shared) {
       shared.connect(kernel);
+      shared.connectListings(listings);
       locks =
           new LockRequests(
               session, shared, kernel, inode -> mapped.fetch(inode, this::attributesIfReadable));
       inheritedLockRequests.forEach(locks::start);
     }
+    listings.inherit(inheritedListings);
   }
 
   @Override
@@ -394,6 +423,11 @@ public final class VolumeFileSystem implements RequestHandler {
     if (distrustsPages) {
       bytes.distrustPages();
     }
+  }
+
+  /** Takes on the open caching handles of directories. Called before the kernel is connected. */
+  public void restoreListings(List<Long> directories) {
+    inheritedListings = directories;
   }
 
   private void run(Consumer<FileSystem> action) {

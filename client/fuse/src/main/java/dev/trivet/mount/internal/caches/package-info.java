@@ -1,0 +1,12 @@
+/**
+ * What the kernel may remember beyond names and pages: the attributes that come with a name ({@link
+ * dev.trivet.mount.internal.caches.EntryAttributes}), and the listings of directories ({@link
+ * dev.trivet.mount.internal.caches.KernelListings}).
+ *
+ * <p>Both get each change of another mount after the file system's cache. Neither blocks the feed:
+ * if the kernel has not dropped something yet, the acknowledgement of the change waits instead.
+ */
+@NullMarked
+package dev.trivet.mount.internal.caches;
+
+import org.jspecify.annotations.NullMarked;
