@@ -1,8 +1,12 @@
 /* A preloaded library that makes a correct file system show the fault that FAULT names. */
 #define _GNU_SOURCE
+#include <dirent.h>
+#include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -29,6 +33,24 @@ off_t lseek(int fd, off_t offset, int whence) {
 
 int flock(int fd, int operation) {
   return is_fault("no-flock") ? 0 : syscall(SYS_flock, fd, operation);
+}
+
+int stat(const char *name, struct stat *found) {
+  if (is_fault("stale-name") && strstr(name, "watched-")) {
+    errno = ENOENT;
+    return -1;
+  }
+  int result = fstatat(AT_FDCWD, name, found, 0);
+  if (is_fault("stale-time") && result == 0 && found->st_mtime == 3) {
+    found->st_mtime = 2;
+  }
+  return result;
+}
+
+void rewinddir(DIR *directory) {
+  if (!is_fault("stale-listing")) {
+    ((void (*)(DIR *))dlsym(RTLD_NEXT, "rewinddir"))(directory);
+  }
 }
 
 int fsync(int fd) {

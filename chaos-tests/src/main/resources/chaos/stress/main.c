@@ -147,8 +147,8 @@ static void run_round(void) {
 }
 
 static const struct role *role_named(const char *name) {
-  const struct role *roles[] = {&data_role, &pages_role, &append_role,
-                                &tail_role, &locks_role, &publish_role, &trees_role};
+  const struct role *roles[] = {&data_role,  &pages_role,   &append_role, &tail_role,
+                                &locks_role, &publish_role, &trees_role,  &names_role};
   for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
     if (strcmp(roles[i]->name, name) == 0) {
       return roles[i];

@@ -59,7 +59,7 @@ struct role {
 };
 
 extern const struct role data_role, pages_role, append_role, tail_role, locks_role, publish_role,
-    trees_role;
+    trees_role, names_role;
 
 struct team {
   const struct role *role;

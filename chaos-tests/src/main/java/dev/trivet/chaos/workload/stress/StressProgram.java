@@ -26,7 +26,8 @@ final class StressProgram {
           "logs.c",
           "locks.c",
           "publish.c",
-          "trees.c");
+          "trees.c",
+          "names.c");
 
   private StressProgram() {}
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The processes of one role of the stress program, across restarts. Thread-safe. */
 final class Team implements AutoCloseable {
   static final List<String> ROLES =
-      List.of("data", "pages", "append", "tail", "locks", "publish", "trees");
+      List.of("data", "pages", "append", "tail", "locks", "publish", "trees", "names");
 
   private static final int EXIT_MOUNT_ENDED = 3;
   private static final int MAX_LINES = 3;

@@ -77,6 +77,13 @@ final class StressProgramTest {
   }
 
   @Test
+  void outdatedNamesAttributesAndListingsAreFound() throws Exception {
+    assertFinds("names", "stale-name", "stat does not find");
+    assertFinds("names", "stale-time", "stat shows the time of step");
+    assertFinds("names", "stale-listing", "a listing (does not find|has an unchanged)");
+  }
+
+  @Test
   void durableDataThatACrashDamagedIsFound() throws Exception {
     for (String role : Team.ROLES) {
       try (Team team = team(role, "none")) {
