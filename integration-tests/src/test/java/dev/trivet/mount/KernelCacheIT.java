@@ -4,10 +4,13 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +92,49 @@ final class KernelCacheIT extends KernelMounts {
     assertThat(atFirst).isPositive();
     // Each mount learns by itself, and may have missed the first waits.
     assertThat(delayedChanges() - atFirst).as("waits in 15 edits").isLessThan(7);
+  }
+
+  /** Linux 6.1 keeps a missing name after any failed creation, and later ones after a rename. */
+  @Test
+  void mountsThatLoseTheRaceForANameFindItAfterTheError() throws Exception {
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    CompletableFuture<Void> lost = new CompletableFuture<>();
+    RequestObserver gate =
+        new RequestObserver() {
+          @Override
+          public void begin(Request request) {
+            if (request.opcode() == Opcode.RENAME2) {
+              arrived.complete(null);
+              lost.join();
+            }
+          }
+        };
+    mounts = mountThrice(node.newSharedVolume(0), "", gate);
+    String script =
+        """
+        import ctypes
+        libc, AT_FDCWD, RENAME_NOREPLACE = ctypes.CDLL(None, use_errno=True), -100, 1
+        os.mkdir('d'); open('source', 'w').close(); os.listdir(f'{mounts[1]}/d')
+        def win():
+            input()
+            threading.Thread(target=os.mkdir, args=(f'{mounts[1]}/d/name',)).start()
+            while not os.listdir(f'{mounts[2]}/d'): time.sleep(0.005)
+            print('won')
+        threading.Thread(target=win).start()
+        print('ready')
+        libc.renameat2(AT_FDCWD, b'source', AT_FDCWD, b'd/name', RENAME_NOREPLACE)
+        print(os.strerror(ctypes.get_errno()), os.path.isdir('d/name'))
+        """;
+    Process program = startOnAll(script);
+    try {
+      arrived.join();
+      proceed(program);
+      assertThat(program.inputReader().readLine()).isEqualTo("won");
+    } finally {
+      lost.complete(null);
+    }
+
+    assertThat(program.inputReader().readLine()).isEqualTo("File exists True");
   }
 
   @ParameterizedTest

@@ -173,6 +173,18 @@ final class EntryLeases {
     missing.remove(new Name(parent, name));
   }
 
+  /** How long the kernel may still take a name for missing; zero or less if it does not. */
+  synchronized Duration missingFor(long parent, ByteString name) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
+    Lease lease = missing.get(new Name(parent, name));
+    if (lease == null) {
+      return Duration.ZERO;
+    }
+    return lease.unsentResponses > 0
+        ? LEASE
+        : Duration.ofNanos(lease.endNanos - nanoTime.getAsLong());
+  }
+
   /** Whether the kernel may have cached a name of a directory. */
   synchronized boolean hasNameIn(long directory) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
@@ -216,7 +228,8 @@ final class EntryLeases {
         volatileDirectories.addAll(List.of(parent));
       }
       if (name.getInode() != 0
-          && awaitLease(change.getPosition(), missing.remove(new Name(parent, name.getName())))) {
+          && awaitLease(change.getPosition(), missing.get(new Name(parent, name.getName())))) {
+        // This also keeps the lease from being renewed.
         missingNames.delayed(parent);
       }
     }

@@ -1,5 +1,6 @@
 package dev.trivet.files.internal.sharing;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -17,6 +18,7 @@ import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.MountUpdate;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -175,6 +177,18 @@ public final class SharedVolume {
   /** How many changes of other mounts have had to wait until a cached name had expired. */
   public long delayedChanges() {
     return parts.leases().delayedChanges();
+  }
+
+  /**
+   * Another mount has won the race to create a name. Waits until the front end no longer takes it
+   * for missing, because a program such as {@code mkdir -p} looks again after EEXIST. Linux 6.1
+   * does not drop the name after that error.
+   */
+  public void awaitNotMissing(long parent, ByteString name) {
+    Duration left = parts.leases().missingFor(parent, name);
+    if (left.isPositive()) {
+      Uninterruptibles.sleepUninterruptibly(left.toNanos(), TimeUnit.NANOSECONDS);
+    }
   }
 
   /** The front end has found a name, and is about to remove it. */

@@ -84,7 +84,9 @@ public final class VolumeFileSystem implements RequestHandler {
     this.observer = observer;
     this.source = source;
     this.bytes = new FileRequests(source instanceof SharedMount shared ? shared : null);
-    this.names = new NameRequests(bytes);
+    this.names =
+        new NameRequests(
+            bytes, source instanceof SharedMount shared ? shared.files().sharing() : null);
   }
 
   @Override
