@@ -76,11 +76,9 @@ public final class MountSessionsService extends MountSessionsGrpc.MountSessionsI
     try {
       return CompletableFuture.completedFuture(read.get());
     } catch (RuntimeException _) {
-      return feeds
-          .log
-          .readBarrier()
-          .thenApplyAsync(
-              _ -> read.get(), Context.current().fixedContextExecutor(Thread::startVirtualThread));
+      Executor aside = Context.current().fixedContextExecutor(Thread::startVirtualThread);
+      return then(
+          feeds.log.readBarrier(), aside, _ -> CompletableFuture.completedFuture(read.get()));
     }
   }
 

@@ -9,20 +9,21 @@ import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.metrics.RequestMetrics;
+import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.extents.DiskSpace;
+import dev.trivet.extents.ExtentStorage;
 import dev.trivet.frames.internal.MessageReader;
 import dev.trivet.frames.internal.SessionFrames;
 import dev.trivet.lessor.internal.locks.LeaderLocks;
 import dev.trivet.peer.internal.frames.FrameStream;
-import dev.trivet.proto.api.MutateRequest;
-import dev.trivet.proto.api.MutateResponse;
-import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.Command;
-import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.SteadyClock;
+import dev.trivet.replicate.propose.CommandGate;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.LogPosition;
@@ -30,10 +31,11 @@ import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.Store;
 import dev.trivet.watch.MountSignals;
 import io.grpc.Attributes;
-import io.grpc.stub.StreamObserver;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -41,13 +43,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves given frames with the real services and state machine, without a socket. The shared volume
- * has the sessions 1 and 2. Of the methods of {@code Volumes}, only {@code Mutate} is implemented.
+ * has the sessions 1 and 2. No extent can be read.
  */
 final class ScriptedSession implements CommandLog, AutoCloseable {
   record Frame(int type, ByteBuffer payload) {}
@@ -73,6 +76,8 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
           store,
           new SteadyClock(),
           InstantSource.system());
+  private final SpaceMonitor space = new SpaceMonitor(DiskSpace.UNKNOWN, List::of, store);
+  private final CommandGate gate = new CommandGate(() -> FeatureLevel.VERSION_0_5, 0);
   private final int budgetBytes;
 
   ScriptedSession() {
@@ -88,10 +93,29 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
     SharedMountsService mounts =
         new SharedMountsService(this, store, new MountSignals(), users.guard());
     LeaderLocks locks = new LeaderLocks(this, store, () -> 0);
+    VolumesService volumes =
+        new VolumesService(
+            this,
+            store,
+            noExtents(),
+            space,
+            new Random(1),
+            users.guard(),
+            () -> FeatureLevel.VERSION_0_5);
     node =
         new FramedSessions(
-            new Mutations(), mounts, new MountSessionsService(mounts, locks), new RequestMetrics());
+            volumes, mounts, new MountSessionsService(mounts, locks), new RequestMetrics());
     budgetBytes = node.memory.availablePermits();
+  }
+
+  private static ExtentStorage noExtents() {
+    InvocationHandler failing =
+        (_, _, _) -> {
+          throw ErrorCode.EXTENT_UNAVAILABLE.exception();
+        };
+    Class<?>[] types = {ExtentStorage.class};
+    return (ExtentStorage)
+        Proxy.newProxyInstance(ExtentStorage.class.getClassLoader(), types, failing);
   }
 
   static <M extends Message> M parse(String text, Class<M> type) {
@@ -181,28 +205,14 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
     public void wakeUp() {}
   }
 
-  private final class Mutations implements VolumesGrpc.AsyncService {
-    @Override
-    public void mutate(MutateRequest request, StreamObserver<MutateResponse> observer) {
-      MutateVolume.Builder mutation =
-          MutateVolume.newBuilder()
-              .setSessionId(request.getSessionId())
-              .setSequence(request.getSequence())
-              .setFollows(request.getFollows())
-              .addAllOperations(request.getOperationsList());
-      Command command = Command.newBuilder().setMutateVolume(mutation).build();
-      Calls.answerWhenDone(
-          observer,
-          beforeMutation.get().thenCompose(_ -> propose(command)),
-          committed ->
-              MutateResponse.newBuilder()
-                  .setOwnChange(Calls.accepted(committed).getMutate().getOwnChange())
-                  .build());
-    }
+  @Override
+  public CompletableFuture<Committed> propose(Command command) {
+    CompletableFuture<Void> turn =
+        command.hasMutateVolume() ? beforeMutation.get() : completedFuture(null);
+    return turn.thenCompose(_ -> gate.admit(command, this::readBarrier, this::apply));
   }
 
-  @Override
-  public synchronized CompletableFuture<Committed> propose(Command command) {
+  private synchronized CompletableFuture<Committed> apply(Command command) {
     LogPosition next = new LogPosition(1, appliedIndex() + 1);
     Outcome outcome = machine.apply(next, 1_000_000, List.of(command)).outcomes().getFirst();
     return completedFuture(new Committed(next.index(), outcome));
@@ -235,6 +245,7 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
 
   @Override
   public void close() {
+    space.close();
     users.close();
   }
 }
