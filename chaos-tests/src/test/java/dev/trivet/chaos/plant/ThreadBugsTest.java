@@ -1,7 +1,7 @@
 package dev.trivet.chaos.plant;
 
-import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
+import static java.lang.constant.ConstantDescs.MTD_void;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,26 +14,30 @@ import dev.trivet.files.internal.changes.StoredFiles;
 import dev.trivet.files.internal.content.OpenFile;
 import dev.trivet.files.internal.feed.ChangeFollower;
 import dev.trivet.proto.files.OperationResult;
+import dev.trivet.proto.internal.sessions.LocksRequest;
+import dev.trivet.proto.sharing.ChangeFeed;
+import dev.trivet.proto.sharing.LockEpoch;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.instruction.MonitorInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Controlled schedules find bugs that are planted in the mount's bytecode. The seeds are the same
- * in every run, and the search ends at the first that fails.
+ * Controlled schedules find bugs that are planted in the bytecode of the mount and the leader. The
+ * seeds are the same in every run, and the search ends at the first that fails.
  */
 @Tag("system")
 final class ThreadBugsTest {
-  /** Many times what either bug needs, because any change of the mount changes all schedules. */
+  /** Many times what any bug needs, because any change of the mount changes all schedules. */
   private static final int MAX_SCHEDULES = 1000;
 
   @SuppressWarnings("NullAway.Init") // Set before all tests.
@@ -56,12 +60,12 @@ final class ThreadBugsTest {
                     .invokevirtual(of(Changes.class), "store", returning(StoredFiles.class))
                     .invokevirtual(
                         of(StoredFiles.class), "follower", returning(ChangeFollower.class))
-                    .lconst_0()
-                    .getstatic(of(Duration.class), "ZERO", of(Duration.class))
+                    .invokestatic(
+                        of(ChangeFeed.class), "getDefaultInstance", returning(ChangeFeed.class))
                     .invokevirtual(
                         of(ChangeFollower.class),
-                        "awaitForeign",
-                        MethodTypeDesc.of(CD_void, CD_long, of(Duration.class))));
+                        "apply",
+                        MethodTypeDesc.of(CD_void, of(ChangeFeed.class))));
 
     Result result = findAndReplay(inversion, Scenario.FEED_AGAINST_WRITE);
 
@@ -95,13 +99,75 @@ final class ThreadBugsTest {
         .isNotIn("DeadlockException", "FrayInternalError");
   }
 
+  /** The first report of an epoch now counts as the last. */
+  @Test
+  @Tag("long")
+  void aGrantBeforeTheLastReportIsFound() throws Exception {
+    String locks = "dev.trivet.lessor.internal.locks.VolumeLocks";
+    Edit early =
+        Edit.call(
+            locks,
+            "report(%sL%s$Holder;)L%s;"
+                .formatted(
+                    LocksRequest.class.descriptorString(),
+                    locks.replace('.', '/'),
+                    locks.replace('.', '/').replace("VolumeLocks", "Ruling")),
+            "remove",
+            code -> code.pop().invokeinterface(of(Set.class), "clear", MTD_void).iconst_1());
+
+    assertThat(find(early, Scenario.LOCKS_THROUGH_FAULTS).output())
+        .containsAnyOf("holders of the lock", "the records under a lock");
+  }
+
+  /** An unlock no longer waits for the write-back. */
+  @Test
+  @Tag("long")
+  void anUnlockThatOvertakesItsWriteIsFound() throws Exception {
+    Edit unflushed =
+        Edit.instead(
+            "dev.trivet.files.internal.locks.ClusterLocks",
+            "flushQuietly()V",
+            CodeBuilder::return_);
+
+    assertThat(find(unflushed, Scenario.LOCKS_THROUGH_FAULTS).output())
+        .contains("the records under a lock");
+  }
+
+  /** An unlock no longer names the holder's last change, which a deposed leader lacks. */
+  @Test
+  @Tag("long")
+  void anUnlockThatOvertakesItsWriteAtADeposedLeaderIsFound() throws Exception {
+    Edit unnamed =
+        Edit.call(
+            "dev.trivet.files.internal.locks.MemoryLocks",
+            "request(%s)%s"
+                .formatted(
+                    LockEpoch.class.descriptorString(),
+                    LocksRequest.Builder.class.descriptorString()),
+            "lastPosition",
+            code -> code.pop().lconst_0());
+
+    assertThat(find(unnamed, Scenario.UNLOCK_AT_DEPOSED_LEADER).output())
+        .contains("the records under a lock");
+  }
+
+  private static Result find(Edit bug, Scenario scenario) throws Exception {
+    return find(schedules.replacing(bug.owner(), edited(bug)), scenario);
+  }
+
+  private static Result find(Schedules planted, Scenario scenario) throws Exception {
+    Result search = planted.run(1, MAX_SCHEDULES, scenario);
+    System.out.println(
+        "found by " + requireNonNull(search.failed(), "no schedule has found the bug"));
+    return search;
+  }
+
   /** The replay is the first run of a new JVM, and must switch threads at the same steps. */
   private static Result findAndReplay(Edit bug, Scenario scenario) throws Exception {
     Schedules planted = schedules.replacing(bug.owner(), edited(bug));
 
-    Result search = planted.run(1, MAX_SCHEDULES, scenario);
-    Schedule found = requireNonNull(search.failed(), "no schedule has found the bug");
-    System.out.println("found by " + found);
+    Result search = find(planted, scenario);
+    Schedule found = requireNonNull(search.failed());
     Result replay = planted.run(found.seed(), 1, scenario);
 
     assertThat(replay.failed()).as(replay.output()).isEqualTo(found);

@@ -5,16 +5,23 @@ import static java.lang.classfile.ClassFile.ACC_VOLATILE;
 
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.chaos.schedule.mounts.Scenario;
+import dev.trivet.client.internal.session.SessionConnection;
 import dev.trivet.files.internal.VolumeFiles;
 import java.io.IOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.FieldTransform;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.AccessFlag;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.pastalab.fray.instrumentation.base.ApplicationCodeTransformer;
 
@@ -28,6 +35,8 @@ final class ControlledClasses {
       Pattern.compile(
           "\\[.*|L(java/util/(?!function|concurrent/locks)|java/nio|com/google/common).*");
 
+  private static final ClassDesc TIME_UNIT = ClassDesc.of(TimeUnit.class.getName());
+
   private ControlledClasses() {}
 
   static void writeTo(Path target) throws IOException {
@@ -35,9 +44,20 @@ final class ControlledClasses {
         VolumeFiles.class, Pattern.compile("dev/.*"), target, ControlledClasses::preemptible);
     ClassFiles.copy(
         SharedMountsService.class,
-        Pattern.compile(".*/(SharedMountsService|AcknowledgementRelay|MountSignals)(\\$.*)?"),
+        Pattern.compile(
+            ".*/(SharedMountsService|AcknowledgementRelay|MountSignals|LeaderLocks)(\\$.*)?"),
         target,
         ControlledClasses::instrument);
+    ClassFiles.copy(
+        SharedMountsService.class,
+        Pattern.compile(".*/(ServedSession|FeedSubscription)(\\$.*)?"),
+        target,
+        ControlledClasses::preemptible);
+    ClassFiles.copy(
+        SessionConnection.class,
+        Pattern.compile(".*/SessionConnection(\\$.*)?"),
+        target,
+        ControlledClasses::preemptible);
     ClassFiles.copy(
         Scenario.class,
         Pattern.compile("dev/trivet/chaos/schedule/mounts/.*"),
@@ -65,7 +85,23 @@ final class ControlledClasses {
             type.with(element);
           }
         };
-    return instrument(name, files.transformClass(model, marking));
+    ClassTransform sleeping = ClassTransform.transformingMethodBodies(ControlledClasses::sleeping);
+    return instrument(name, files.transformClass(model, marking.andThen(sleeping)));
+  }
+
+  /** Fray misses a sleep inside a library, which would take real time and no virtual time. */
+  private static void sleeping(CodeBuilder code, CodeElement element) {
+    if (element instanceof InvokeInstruction call
+        && call.name().equalsString("sleepUninterruptibly")) {
+      code.invokestatic(ClassDesc.of(Thread.class.getName()), "sleep", call.typeSymbol());
+    } else if (element instanceof InvokeInstruction call
+        && call.owner().asSymbol().equals(TIME_UNIT)
+        && call.name().equalsString("sleep")) {
+      MethodTypeDesc type = call.typeSymbol().insertParameterTypes(0, TIME_UNIT);
+      code.invokestatic(ClassDesc.of(Run.class.getName()), "sleep", type);
+    } else {
+      code.with(element);
+    }
   }
 
   private static boolean isShared(FieldModel field) {

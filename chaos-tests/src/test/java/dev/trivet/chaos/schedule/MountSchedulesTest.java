@@ -7,8 +7,12 @@ import dev.trivet.chaos.schedule.Schedules.Result;
 import dev.trivet.chaos.schedule.Schedules.Schedule;
 import dev.trivet.chaos.schedule.mounts.Scenario;
 import dev.trivet.testing.Seeds;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,24 +20,46 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("system")
 final class MountSchedulesTest {
-  /** Of each scenario. */
-  private static final int SCHEDULES = Integer.getInteger("trivet.programs", 300) / 10;
+  private static final int PROGRAMS = Integer.getInteger("trivet.programs", 300);
 
   /** With fewer, a situation could be missed by chance. */
   private static final int SCHEDULES_THAT_REACH_ALL = 30;
 
+  /** These have more threads and longer scripts, and so fewer schedules. */
+  private static final EnumSet<Scenario> OF_SESSIONS =
+      EnumSet.range(Scenario.STORED_UNLOCK_AGAINST_WRITE_BACK, Scenario.LOCKS_THROUGH_FAULTS);
+
+  @SuppressWarnings("NullAway.Init") // Set before all tests.
+  private static Schedules schedules;
+
+  @BeforeAll
+  static void instrument(@TempDir Path directory) throws IOException {
+    schedules = Schedules.in(directory);
+  }
+
   @Test
   @Timeout(value = 1, unit = HOURS)
-  void noScheduleDeadlocksOrLosesOrHidesAWrite(@TempDir Path directory) throws Exception {
-    List<Long> seeds = Seeds.take(SCHEDULES);
+  void noScheduleDeadlocksOrLosesOrHidesAWrite() throws Exception {
+    check(EnumSet.complementOf(OF_SESSIONS), PROGRAMS / 10);
+  }
 
-    Result result = Schedules.in(directory).run(seeds.getFirst(), seeds.size(), Scenario.values());
+  @Test
+  @Timeout(value = 1, unit = HOURS)
+  void locksAndCommandsSurviveElectionsAndLostMessages() throws Exception {
+    check(OF_SESSIONS, Math.max(1, PROGRAMS / 50));
+  }
+
+  private static void check(Set<Scenario> scenarios, int count) throws Exception {
+    List<Long> seeds = Seeds.take(count);
+
+    Result result =
+        schedules.run(seeds.getFirst(), seeds.size(), scenarios.toArray(Scenario[]::new));
 
     assertThat(result.failed())
         .as("a failed schedule, which -Dtrivet.seed=SEED repeats:%n%s", result.output())
         .isNull();
     if (seeds.size() >= SCHEDULES_THAT_REACH_ALL) {
-      for (Scenario scenario : Scenario.values()) {
+      for (Scenario scenario : scenarios) {
         assertThat(result.passed())
             .filteredOn(schedule -> schedule.scenario() == scenario)
             .flatMap(Schedule::reached)

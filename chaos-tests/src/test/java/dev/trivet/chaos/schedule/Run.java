@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.pastalab.fray.runtime.Runtime;
 
@@ -53,6 +54,13 @@ public final class Run {
       return step.get();
     } finally {
       Runtime.onSkipSchedulingDone("atomically");
+    }
+  }
+
+  /** Replaces {@link TimeUnit#sleep} in the controlled classes. */
+  public static void sleep(TimeUnit unit, long time) throws InterruptedException {
+    if (time > 0) {
+      Runtime.onThreadSleepMillis(Math.ceilDiv(unit.toNanos(time), 1_000_000));
     }
   }
 

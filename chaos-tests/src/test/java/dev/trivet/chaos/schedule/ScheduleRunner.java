@@ -1,6 +1,7 @@
 package dev.trivet.chaos.schedule;
 
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.edge.Statuses;
 import dev.trivet.chaos.schedule.mounts.Scenario;
 import java.lang.invoke.MethodHandles;
 import java.nio.file.Path;
@@ -53,6 +54,7 @@ final class ScheduleRunner implements TestStatusObserver {
     // These create threads that must not belong to a run.
     var _ = LogManager.getLogManager();
     MethodHandles.lookup().ensureInitialized(Calls.class);
+    MethodHandles.lookup().ensureInitialized(Statuses.class);
     long first = Long.parseLong(arguments[1]);
     for (String name : Arrays.copyOfRange(arguments, 3, arguments.length)) {
       for (long seed = first; seed < first + Long.parseLong(arguments[2]); seed++) {

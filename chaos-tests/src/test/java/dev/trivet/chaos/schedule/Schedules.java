@@ -59,7 +59,7 @@ public final class Schedules {
     return new Schedules(directory, List.of(directory.resolve("classes")), true);
   }
 
-  /** With other code for a class of {@code client/files}. */
+  /** With other code for a class, which is then controlled as those of {@code client/files} are. */
   public Schedules replacing(String className, byte[] code) throws IOException {
     Path edited = Files.createTempDirectory(directory, "edited");
     String name = className.replace('.', '/');

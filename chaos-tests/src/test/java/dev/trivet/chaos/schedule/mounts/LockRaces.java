@@ -3,9 +3,11 @@ package dev.trivet.chaos.schedule.mounts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.schedule.Run;
+import dev.trivet.chaos.schedule.mounts.MemorySession.Protocol;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /** Programs on two mounts extend a file under a lock, without an fsync or a close. */
 final class LockRaces {
@@ -29,14 +31,19 @@ final class LockRaces {
    * at first in half of the runs. The periodic write-back runs just before or during some unlocks.
    */
   static void unlockAgainstWriteBack(World world) throws InterruptedException {
-    new LockRaces(world).play();
+    new LockRaces(world).play(() -> world.mounts(2));
   }
 
-  private void play() throws InterruptedException {
+  /** The same beside a mount of release 0.4.0, so that the locks are stored. */
+  static void storedUnlockAgainstWriteBack(World world) throws InterruptedException {
+    new LockRaces(world).play(() -> world.mounts(List.of(Protocol.FRAMES, Protocol.OLD)));
+  }
+
+  private void play(Supplier<List<Mount>> mounting) throws InterruptedException {
     if (world.random.nextBoolean()) {
       world.existingFile(FILE);
     }
-    List<Mount> mounts = world.mounts(2);
+    List<Mount> mounts = mounting.get();
     long inode = mounts.getFirst().create(FILE);
 
     world.race(locking(mounts.get(0), 1), locking(mounts.get(0), 2), locking(mounts.get(1), 3));

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.chaos.schedule.Run;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.proto.api.WriteExtentResponse;
@@ -12,6 +13,7 @@ import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
@@ -36,8 +38,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The real state machine with a log that commits at once, and extents in a map. It must be called
- * inside {@link dev.trivet.chaos.schedule.Run#atomically}.
+ * The real state machine with a log that commits at once, and extents in a map. Except as a {@link
+ * CommandLog}, it must be called inside {@link Run#atomically}.
  */
 final class MemoryNode implements CommandLog {
   private static final Path CHECKPOINT = Path.of("copy");
@@ -51,6 +53,9 @@ final class MemoryNode implements CommandLog {
 
   private final MemoryDisk disk;
   private final Map<ByteString, ByteString> extents;
+  private long term = 1;
+  private long skippedMillis;
+  private boolean isDeposed;
 
   MemoryNode() {
     this(new MemoryDisk(), new HashMap<>());
@@ -74,13 +79,39 @@ final class MemoryNode implements CommandLog {
     other.receive(CHECKPOINT, disk.flushed());
     Store rows = other.open();
     rows.replaceWith(CHECKPOINT);
-    return new MemoryNode(other, rows, extents);
+    MemoryNode copy = new MemoryNode(other, rows, extents);
+    copy.term = term;
+    copy.skippedMillis = skippedMillis;
+    return copy;
   }
 
-  Outcome apply(Command command) {
+  /** Returns the leader of the next term. This node still believes that it leads. */
+  synchronized MemoryNode depose() {
+    MemoryNode next = copy();
+    isDeposed = true;
+    next.term++;
+    next.accept(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
+    return next;
+  }
+
+  boolean isDeposed() {
+    return isDeposed;
+  }
+
+  /** Moves the log's time ahead of the mounts'. */
+  void skip(long millis) {
+    skippedMillis += millis;
+  }
+
+  synchronized Outcome apply(Command command) {
+    if (isDeposed) {
+      throw ErrorCode.NO_LEADER.exception();
+    }
     Applied applied =
         state.apply(
-            new LogPosition(1, appliedIndex() + 1), System.currentTimeMillis(), List.of(command));
+            new LogPosition(term, appliedIndex() + 1),
+            System.currentTimeMillis() + skippedMillis,
+            List.of(command));
     for (Change change : applied.changes()) {
       if (change instanceof Change.MountsChanged(long volume)) {
         signals.changed(volume);
@@ -146,13 +177,21 @@ final class MemoryNode implements CommandLog {
 
   @Override
   public CompletableFuture<Committed> propose(Command command) {
-    Outcome outcome = apply(command);
-    return completedFuture(new Committed(appliedIndex(), outcome));
+    return readBarrier()
+        .thenApply(
+            _ ->
+                Run.atomically(
+                    () -> {
+                      Outcome outcome = apply(command);
+                      return new Committed(appliedIndex(), outcome);
+                    }));
   }
 
   @Override
   public CompletableFuture<Long> readBarrier() {
-    return completedFuture(appliedIndex());
+    return isDeposed
+        ? CompletableFuture.failedFuture(ErrorCode.NO_LEADER.exception())
+        : completedFuture(appliedIndex());
   }
 
   @Override
@@ -162,7 +201,7 @@ final class MemoryNode implements CommandLog {
 
   @Override
   public Leadership leadership() {
-    return new Leadership(1, null, true);
+    return new Leadership(term, null, true);
   }
 
   @Override

@@ -3,93 +3,145 @@ package dev.trivet.chaos.schedule.mounts;
 import static dev.trivet.chaos.schedule.Run.atomically;
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.api.edge.Statuses;
-import dev.trivet.api.volumes.SharedMountsService;
+import dev.trivet.client.internal.session.SessionConnection;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.session.Cluster;
-import dev.trivet.proto.api.AttributesResponse;
-import dev.trivet.proto.api.ClusterSpace;
-import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.VolumeResponse;
+import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.api.WriteExtentResponse;
-import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.internal.sessions.Acknowledgement;
+import dev.trivet.proto.internal.sessions.AcknowledgementResponse;
+import dev.trivet.proto.internal.sessions.LocksRequest;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
-import dev.trivet.proto.log.MutateResult;
-import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
-import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.RenewSession;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.sharing.FollowChangesRequest;
 import dev.trivet.proto.sharing.MountUpdate;
-import dev.trivet.proto.sharing.ReadSharedRequest;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.journals.Journals;
-import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.VolumeView;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mount's session on a {@link MemoryNode}. A request is one step on the calling thread, unless it
- * waits for news. Polls and reads are served by the real {@link SharedMountsService}.
+ * One process's session on the {@link World}'s leader. A call without a connection is one step on
+ * the calling thread, unless it waits for news. Calls that a node would serve on a virtual thread
+ * never use the connection, because those threads are not controlled.
  */
 final class MemorySession implements Cluster {
-  private static final ClusterSpace SPACE =
-      ClusterSpace.newBuilder().setTotalBytes(1L << 40).setAvailableBytes(1L << 40).build();
+  static final String CHAINED = "a mutation that follows one in flight";
+
+  private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  enum Protocol {
+    FRAMES,
+    GRPC,
+    /** That of release 0.4.0. */
+    OLD
+  }
+
+  private record Open(MemoryLink link, SessionConnection connection) {}
+
+  final Protocol protocol;
+
+  /** The process's numbers for mutations and updates are higher than this. */
+  final long base;
 
   private final World world;
-  private final MemoryNode node;
-  private final SessionRecord session;
-  private long lastMutation;
+  private final long id;
+  private final AtomicLong lastMutation;
+  private volatile @Nullable Open open;
+  private volatile boolean isCutOff;
   private volatile boolean isOver;
 
-  MemorySession(World world, long id) {
+  MemorySession(World world, long id, Protocol protocol, long base) {
     this.world = world;
-    this.node = world.node;
-    OpenSession.Builder open =
+    this.id = id;
+    this.protocol = protocol;
+    this.base = base;
+    this.lastMutation = new AtomicLong(base);
+  }
+
+  Command.Builder opening() {
+    OpenSession.Builder opening =
         OpenSession.newBuilder()
             .setVolume(World.VOLUME)
             .setSessionId(id)
             .setTtlMillis(60_000)
+            .setLease(World.LEASE)
             .setCanShare(true)
-            .setCanDelegate(true);
-    this.session =
-        request(() -> node.accept(Command.newBuilder().setOpenSession(open))).getSession();
+            .setCanDelegate(true)
+            .setCanReportLocks(protocol != Protocol.OLD);
+    return Command.newBuilder().setOpenSession(opening);
+  }
+
+  Command.Builder renewal() {
+    RenewSession.Builder renewal =
+        RenewSession.newBuilder()
+            .setSessionId(id)
+            .setLease(World.LEASE)
+            .setCanDelegate(true)
+            .setCanReportLocks(protocol != Protocol.OLD);
+    return Command.newBuilder().setRenewSession(renewal);
   }
 
   /** Ends the session here, without telling the node. */
   void abandon() {
     isOver = true;
+    disconnect();
+  }
+
+  /** The next call goes to the current leader. */
+  void disconnect() {
+    Open present = open;
+    if (present != null) {
+      present.link().cut();
+    }
+  }
+
+  /** While it is cut off, the mount sends nothing. */
+  void setCutOff(boolean isCutOff) {
+    this.isCutOff = isCutOff;
+    disconnect();
   }
 
   void close() {
     abandon();
-    CloseSession.Builder close = CloseSession.newBuilder().setSessionId(sessionId());
+    CloseSession.Builder close = CloseSession.newBuilder().setSessionId(id);
     Command command = Command.newBuilder().setCloseSession(close).build();
-    while (Journals.isWaiting(atomically(() -> node.apply(command)))) {
+    while (Journals.isWaiting(atomically(() -> world.node().apply(command)))) {
       world.closeSealedJournals();
     }
   }
 
   /** Repeats what a real session repeats. */
-  private <T> T request(Supplier<T> step) {
+  private <T> T retry(Supplier<T> attempt) {
     while (!isOver) {
-      world.travel();
+      if (isCutOff) {
+        World.pause(50);
+        continue;
+      }
       try {
-        T response = atomically(step);
-        world.travel();
-        return response;
+        return attempt.get();
       } catch (TrivetException e) {
         if (!SessionRetries.isRetried(e.code())) {
           throw e;
+        }
+        if (e.code() == ErrorCode.NO_LEADER) {
+          disconnect();
         }
         world.closeSealedJournals();
         World.pause(10);
@@ -98,91 +150,104 @@ final class MemorySession implements Cluster {
     throw ErrorCode.SESSION_EXPIRED.exception();
   }
 
-  @Override
-  @SuppressWarnings("unchecked") // The request's type determines the response's.
-  public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
-    return (A) request(() -> serve(requireNonNull(request)));
-  }
-
-  private Object serve(Object request) {
-    return switch (request) {
-      case FollowChangesRequest poll -> invoke(world.service::followChanges, poll);
-      case ReadSharedRequest read -> invoke(world.service::readShared, read);
-      case MountUpdate update ->
-          node.accept(Command.newBuilder().setUpdateMount(update)).getMountUpdate();
-      case GetAttributesRequest get -> {
-        Attributes stored =
-            node.read(rows -> VolumeQueries.attributes(rows, world.volume, get.getInode()));
-        yield AttributesResponse.newBuilder().setAttributes(stored).build();
-      }
-      default -> throw new AssertionError("no scenario has sent a " + request.getClass() + " yet");
-    };
-  }
-
-  private static <Q, A> A invoke(BiConsumer<Q, StreamObserver<A>> method, Q request) {
-    class Response implements StreamObserver<A> {
-      @Nullable A value;
-
-      @Override
-      public void onNext(A next) {
-        value = next;
-      }
-
-      @Override
-      public void onError(Throwable failure) {
-        throw Statuses.classify(failure);
-      }
-
-      @Override
-      public void onCompleted() {}
+  private <T> T exchange(Supplier<T> step) {
+    world.travel();
+    T response = atomically(step);
+    world.travel();
+    if (world.isFaultDue()) {
+      throw ErrorCode.OUTCOME_UNKNOWN.exception("the response is lost");
     }
-    Response response = new Response();
-    method.accept(request, response);
-    return requireNonNull(response.value);
+    return response;
+  }
+
+  private <T> T request(Supplier<T> step) {
+    return retry(() -> exchange(step));
+  }
+
+  @Override
+  public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+    return retry(() -> attempt(method, request));
+  }
+
+  @SuppressWarnings("unchecked") // The request's type determines the response's.
+  private <Q, A> A attempt(MethodDescriptor<Q, A> method, Q request) {
+    Object message = requireNonNull(request);
+    world.sent(message);
+    if (protocol == Protocol.OLD) {
+      Object old = OldProtocol.request(message);
+      return (A) OldProtocol.response(exchange(() -> world.leader().call(old)));
+    }
+    if (protocol == Protocol.FRAMES) {
+      long deadline = System.nanoTime() + ATTEMPT_NANOS;
+      if (message instanceof FollowChangesRequest poll && poll.hasAcknowledged()) {
+        return (A) connection().nextFeed(poll, deadline);
+      }
+      if (message instanceof Acknowledgement position
+          && connection().acknowledge(position.getPosition())) {
+        return (A) AcknowledgementResponse.getDefaultInstance();
+      }
+      if (message instanceof MutateRequest
+          || message instanceof LocksRequest
+          || message instanceof MountUpdate) {
+        return connection().begin(method, request, deadline).get();
+      }
+    }
+    return (A) exchange(() -> world.leader().call(message));
+  }
+
+  private synchronized SessionConnection connection() {
+    Open present = open;
+    if (present != null && present.connection().isOpen()) {
+      return present.connection();
+    }
+    MemoryLink link = new MemoryLink(world);
+    SessionConnection connection = new SessionConnection(link.mountEnd);
+    open = new Open(link, connection);
+    world.leader().accept(link);
+    Thread.ofPlatform()
+        .name("volume-connection")
+        .start(() -> connection.receiveUntilClosed(() -> {}));
+    if (isOver || isCutOff) {
+      link.cut();
+    }
+    return connection;
   }
 
   @Override
   public MutateResponse mutate(MutateRequest.Builder request) {
-    long sequence = ++lastMutation;
-    return request(() -> commit(request, sequence));
+    return call(VolumesGrpc.getMutateMethod(), numbered(request));
   }
 
-  private MutateResponse commit(MutateRequest.Builder request, long sequence) {
-    MutateVolume.Builder mutation =
-        MutateVolume.newBuilder()
-            .setSessionId(sessionId())
-            .setSequence(sequence)
-            .addAllOperations(request.getOperationsList())
-            .setUploadBeganMillis(request.getUploadBeganMillis());
-    if (request.hasCheckpoint()) {
-      mutation.setCheckpoint(request.getCheckpoint());
-    }
-    if (request.getCheckpoint().getOpen()) {
-      mutation.setVoters(world.holders.voters());
-    }
-    MutateResult result = node.accept(Command.newBuilder().setMutateVolume(mutation)).getMutate();
-    MutateResponse.Builder response =
-        MutateResponse.newBuilder()
-            .addAllResults(result.getResultsList())
-            .setLogIndex(node.appliedIndex())
-            .setSpace(SPACE);
-    if (result.hasOwnChange()) {
-      response.setOwnChange(result.getOwnChange());
-    }
-    if (result.hasJournal()) {
-      response.setJournal(result.getJournal());
-    }
-    return response.build();
+  @Override
+  public boolean canBeginMutation() {
+    return open != null;
+  }
+
+  @Override
+  public Supplier<MutateResponse> beginMutation(MutateRequest.Builder builder, boolean follows) {
+    world.reachIf(follows, CHAINED);
+    var method = VolumesGrpc.getMutateMethod();
+    MutateRequest request = numbered(builder.setFollows(follows ? lastMutation.get() : 0));
+    Queue<Supplier<MutateResponse>> begun = new ArrayDeque<>();
+    begun.add(
+        requireNonNull(open)
+            .connection()
+            .begin(method, request, System.nanoTime() + ATTEMPT_NANOS));
+    return () -> retry(() -> begun.isEmpty() ? attempt(method, request) : begun.remove().get());
+  }
+
+  private MutateRequest numbered(MutateRequest.Builder request) {
+    return request.setSessionId(id).setSequence(lastMutation.incrementAndGet()).build();
   }
 
   @Override
   public WriteExtentResponse upload(List<ByteBuffer> content) {
-    return request(() -> node.upload(content));
+    return request(() -> world.node().upload(content));
   }
 
   @Override
   public int read(long inode, long offset, ByteBuffer target) {
-    ByteBuffer content = request(() -> node.content(world.volume, inode));
+    ByteBuffer content = request(() -> world.node().content(world.volume, inode));
     int start = (int) Math.min(offset, content.limit());
     int count = Math.min(content.limit() - start, target.remaining());
     target.put(content.slice(start, count));
@@ -191,8 +256,9 @@ final class MemorySession implements Cluster {
 
   @Override
   public VolumeResponse volume(boolean waits) {
-    VolumeRecord volume = request(() -> node.read(rows -> VolumeQueries.volumeOf(rows, session)));
-    return VolumeResponse.newBuilder().setVolume(volume).setSpace(SPACE).build();
+    VolumeRecord volume =
+        request(() -> world.node().read(rows -> VolumeView.requireVolume(rows, World.VOLUME)));
+    return VolumeResponse.newBuilder().setVolume(volume).setSpace(World.SPACE).build();
   }
 
   @Override
@@ -214,7 +280,7 @@ final class MemorySession implements Cluster {
 
   @Override
   public long sessionId() {
-    return session.getSessionId();
+    return id;
   }
 
   @Override
@@ -229,7 +295,7 @@ final class MemorySession implements Cluster {
 
   @Override
   public int featureLevel() {
-    return World.FEATURE_LEVEL;
+    return protocol == Protocol.OLD ? FeatureLevel.LARGE_DATA : World.FEATURE_LEVEL;
   }
 
   @Override

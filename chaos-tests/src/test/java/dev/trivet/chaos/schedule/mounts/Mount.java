@@ -14,12 +14,14 @@ import dev.trivet.mount.journal.Futures;
 import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.MakeNode;
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.LockRange;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.List;
 
 /** The real file system of a mount, with the calls of a program. All files are in the root. */
 final class Mount {
@@ -29,7 +31,7 @@ final class Mount {
 
   final MountState state;
   final VolumeFiles files;
-  private final MemorySession session;
+  final MemorySession session;
 
   Mount(MemorySession session, HolderNetwork holders) {
     this.session = session;
@@ -45,7 +47,32 @@ final class Mount {
                 usual.linger(),
                 virtualTime.withZone(ZoneOffset.UTC)));
     this.files = new VolumeFiles(state);
+  }
+
+  Mount join() {
     files.sharing().join(FrontEnd.NONE, Duration.ofMinutes(1));
+    return this;
+  }
+
+  /** Commits everything and ends the process, but not its session. Returns its locks. */
+  List<SavedLock> suspend() {
+    files.syncAll();
+    files.commitAll();
+    List<SavedLock> locks = files.locks().save();
+    kill();
+    return locks;
+  }
+
+  Mount resume(List<SavedLock> locks, List<Long> openFiles) {
+    files
+        .sharing()
+        .resume(FrontEnd.NONE, session.base, locks, () -> openFiles.forEach(files::open));
+    return this;
+  }
+
+  void kill() {
+    session.abandon();
+    files.close();
   }
 
   static MakeNode fileNamed(String name) {
@@ -97,6 +124,10 @@ final class Mount {
 
   void lock(long inode, long owner) throws InterruptedException {
     files.locks().lock(inode, new ProcessLock(owner, owner, 0, WHOLE_FILE), session::isOver);
+  }
+
+  boolean tryLock(long inode, long owner) {
+    return files.locks().tryLock(inode, new ProcessLock(owner, owner, 0, WHOLE_FILE));
   }
 
   void unlock(long inode, long owner) {

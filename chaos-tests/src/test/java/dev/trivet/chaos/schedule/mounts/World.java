@@ -1,38 +1,50 @@
 package dev.trivet.chaos.schedule.mounts;
 
 import static dev.trivet.chaos.schedule.Run.atomically;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.TokenKind;
-import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.chaos.schedule.Run;
+import dev.trivet.chaos.schedule.mounts.MemorySession.Protocol;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.internal.sessions.LocksRequest;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.ExpireDue;
+import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TakeLeadership;
+import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.state.volumes.VolumeQueries;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.pastalab.fray.runtime.Runtime;
 
-/** What a scenario plays on: a node with one delegated volume, and its mounts. */
+/** What a scenario plays on: a leader with one delegated volume, and its mounts. */
 final class World {
   static final String VOLUME = "v";
   static final int FEATURE_LEVEL = FeatureLevel.HIGHEST;
+  static final LeaseTerms LEASE = LeaseTerms.newBuilder().setMillis(5000).build();
+  static final ClusterSpace SPACE =
+      ClusterSpace.newBuilder().setTotalBytes(1L << 40).setAvailableBytes(1L << 40).build();
 
-  final MemoryNode node = new MemoryNode();
+  private static final int CALLS_PER_FAULT = 15;
+
   final MemoryHolders holders;
-  final SharedMountsService service;
   final long volume;
   final Random random;
 
@@ -44,6 +56,14 @@ final class World {
   /** Without delays, a whole exchange with the node fits between two steps of a thread. */
   private final boolean hasDelays;
 
+  /** Of mounts for which a scenario names none. */
+  private Protocol protocol = Protocol.GRPC;
+
+  /** Oldest first. All but the last are deposed. */
+  private final List<MemoryLeader> leaders = new ArrayList<>();
+
+  private final List<LocksRequest> sentLocks = new ArrayList<>();
+  private boolean hasFaults;
   private long lastSession;
 
   /** Must be called inside {@link Run#atomically}. */
@@ -51,6 +71,7 @@ final class World {
     this.run = run;
     this.random = run.random();
     this.hasDelays = random.nextInt(3) == 0;
+    MemoryNode node = new MemoryNode();
     this.holders = new MemoryHolders(node, random);
     node.accept(FeatureLevel.raiseTo(FEATURE_LEVEL).toBuilder());
     node.accept(Command.newBuilder().setTakeLeadership(TakeLeadership.getDefaultInstance()));
@@ -69,11 +90,78 @@ final class World {
             node.store,
             new SteadyClock(),
             InstantSource.system());
-    this.service = new SharedMountsService(node, node.store, node.signals, users.guard());
+    leaders.add(new MemoryLeader(this, node, users.guard()));
+  }
+
+  MemoryLeader leader() {
+    return leaders.getLast();
+  }
+
+  MemoryNode node() {
+    return leader().node;
+  }
+
+  /** Starts the next term. A mount stays with the old leader until it is disconnected. */
+  void elect() {
+    atomically(() -> leaders.add(new MemoryLeader(this, node().depose(), users.guard())));
+  }
+
+  /** Later mounts have a connection, unless the scenario says otherwise. */
+  void useFrames() {
+    protocol = Protocol.FRAMES;
+  }
+
+  /** From now on, some requests and responses are lost or late. */
+  void startFaults() {
+    hasFaults = true;
+  }
+
+  boolean isFaultDue() {
+    return hasFaults && random.nextInt(CALLS_PER_FAULT) == 0;
+  }
+
+  void sent(Object request) {
+    if (request instanceof LocksRequest locks) {
+      sentLocks.add(locks);
+    }
+  }
+
+  /** Some leader gets a copy of an earlier request for locks, and its response is lost. */
+  void repeatRequest() {
+    if (sentLocks.isEmpty()) {
+      return;
+    }
+    LocksRequest request = sentLocks.get(random.nextInt(sentLocks.size()));
+    try {
+      atomically(() -> leaders.get(random.nextInt(leaders.size())).call(request));
+    } catch (TrivetException e) {
+      assertThat(e.code()).isIn(ErrorCode.NO_LEADER, ErrorCode.SESSION_EXPIRED);
+    }
+  }
+
+  /** Lets a lease pass on the leader's clock, while the processes that have not ended renew. */
+  void passLease() {
+    Command check = Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(100)).build();
+    for (long millis = 0; millis <= LEASE.getMillis(); millis += 1000) {
+      atomically(
+          () -> {
+            node().skip(1000);
+            sessions.stream()
+                .filter(each -> !each.isOver())
+                .forEach(each -> node().accept(each.renewal()));
+            return node().apply(check);
+          });
+    }
+  }
+
+  boolean hasSession(Mount mount) {
+    long id = mount.session.sessionId();
+    return atomically(() -> node().read(rows -> VolumeQueries.session(rows, id) != null));
   }
 
   /** Creates an empty file before the first mount, so that none has seen or owns it. */
   long existingFile(String name) {
+    MemoryNode node = node();
     long id = ++lastSession;
     OpenSession.Builder open =
         OpenSession.newBuilder().setVolume(VOLUME).setSessionId(id).setTtlMillis(60_000);
@@ -96,14 +184,36 @@ final class World {
     return mounts(1).getFirst();
   }
 
-  /** All sessions are opened before the first mount joins, so none of several is ever alone. */
+  Mount mount(Protocol chosen) {
+    return mounts(List.of(chosen)).getFirst();
+  }
+
   List<Mount> mounts(int count) {
+    return mounts(Collections.nCopies(count, protocol));
+  }
+
+  /** All sessions are opened before the first mount joins, so none of several is ever alone. */
+  List<Mount> mounts(List<Protocol> protocols) {
     List<MemorySession> opened =
-        Stream.generate(() -> new MemorySession(this, ++lastSession)).limit(count).toList();
+        protocols.stream().map(each -> new MemorySession(this, ++lastSession, each, 0)).toList();
     sessions.addAll(opened);
-    List<Mount> started = opened.stream().map(each -> new Mount(each, holders)).toList();
+    opened.forEach(each -> atomically(() -> node().accept(each.opening())));
+    List<Mount> started = opened.stream().map(each -> new Mount(each, holders).join()).toList();
     mounts.addAll(started);
     return started;
+  }
+
+  /** Replaces a mount's process with another that takes over its session, locks and open files. */
+  Mount handOver(Mount previous, Protocol chosen, List<Long> openFiles) {
+    List<SavedLock> locks = previous.suspend();
+    MemorySession session =
+        new MemorySession(
+            this, previous.session.sessionId(), chosen, previous.session.base + (1L << 44));
+    sessions.add(session);
+    atomically(() -> node().accept(session.renewal()));
+    Mount next = new Mount(session, holders).resume(locks, openFiles);
+    mounts.add(next);
+    return next;
   }
 
   /** As {@link Run#race}. */
@@ -130,7 +240,11 @@ final class World {
 
   /** The time that a request or a response takes. */
   void travel() {
-    pause(hasDelays ? random.nextInt(3) : 0);
+    pause(travelMillis());
+  }
+
+  int travelMillis() {
+    return hasDelays ? random.nextInt(3) : 0;
   }
 
   /** Lets virtual time pass. */
@@ -148,8 +262,8 @@ final class World {
   void sealJournals() {
     atomically(
         () -> {
-          MemoryHolders.sealJournals(node);
-          return node;
+          MemoryHolders.sealJournals(node());
+          return node();
         });
   }
 
@@ -157,20 +271,20 @@ final class World {
   void closeSealedJournals() {
     atomically(
         () -> {
-          holders.closeSealedJournals(node);
-          return node;
+          holders.closeSealedJournals(node());
+          return node();
         });
   }
 
   ByteBuffer committed(long inode) {
-    return atomically(() -> node.content(volume, inode));
+    return atomically(() -> node().content(volume, inode));
   }
 
   /** What a file would hold if all mounts and one holder were lost now. */
   ByteBuffer durable(long inode) {
     return atomically(
         () -> {
-          MemoryNode survivor = node.copy();
+          MemoryNode survivor = node().copy();
           MemoryHolders.sealJournals(survivor);
           holders.closeSealedJournals(survivor);
           return survivor.content(volume, inode);
