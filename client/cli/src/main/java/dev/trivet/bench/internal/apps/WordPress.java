@@ -35,7 +35,8 @@ final class WordPress implements Application {
   /** Debian's configuration, and the files that only a browser would load. */
   private static final Pattern UNUSED =
       Pattern.compile(
-          "\\.htaccess|wp-config\\.php|wp-admin/(css|js|images)|wp-includes/(js|images)"
+          "\\.htaccess|wp-config\\.php|wp-admin/(css|js|images)|wp-includes/images"
+              + "|wp-includes/js/(?!wp-emoji-loader).*"
               + "|wp-includes/.*-rtl(\\.min)?\\.css|wp-includes/blocks/.*/editor(\\.min)?\\.css");
 
   /** install.php creates these posts. */
