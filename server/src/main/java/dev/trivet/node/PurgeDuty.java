@@ -50,7 +50,7 @@ final class PurgeDuty implements AutoCloseable {
   private static final Duration LONGEST_COMPACTION = Duration.ofHours(1);
   private static final Duration POLL = Duration.ofSeconds(1);
 
-  /** The youngest checkpoints are kept for a while, so a few requests may be in vain. */
+  /** Requests are in vain while a snapshot is being sent to another member. */
   private static final Duration LONGEST_SNAPSHOT_PAUSE = Duration.ofSeconds(8);
 
   /** Finding out that the tables do not fit can mean reading them. */

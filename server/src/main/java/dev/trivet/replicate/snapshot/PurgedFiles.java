@@ -61,6 +61,7 @@ public final class PurgedFiles implements LogPurge {
   @Override
   public void requestSnapshot() {
     retention.giveUp(segmentEnd);
+    snapshots.giveUp(index);
     trigger.renew();
   }
 

@@ -96,6 +96,9 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** The checkpoints that were written despite a hold, after the last one was taken. */
   private final Set<Path> unheld = ConcurrentHashMap.newKeySet();
 
+  /** The checkpoints up to this index hold deleted data, so only a hold protects them. */
+  private volatile long givenUpIndex = -1;
+
   private final SnapshotRoom room = new SnapshotRoom();
 
   /** Null before {@link #init}. */
@@ -372,7 +375,10 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     try {
       for (Checkpoint old : all.subList(0, Math.max(0, all.size() - kept))) {
         boolean isHeld = holds.get() > 0 && !unheld.contains(old.folder());
-        if (!isHeld && Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young)) {
+        boolean isDue =
+            old.position().index() <= givenUpIndex
+                || Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young);
+        if (!isHeld && isDue) {
           unheld.remove(old.folder());
           opened.remove(old.folder());
         }
@@ -404,6 +410,10 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
       throw new IllegalStateException("the snapshot directory is not known before init");
     }
     return known;
+  }
+
+  void giveUp(long index) {
+    givenUpIndex = index;
   }
 
   Path logDirectory() {
