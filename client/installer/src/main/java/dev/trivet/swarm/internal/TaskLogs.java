@@ -5,9 +5,9 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.SwarmNode;
 import dev.trivet.swarm.docker.Task;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 public final class TaskLogs {
   private final SwarmSession session;
 
-  /** The ids of the servers for which the broker has failed, and is not waited for again. */
-  private final Set<String> lostByBroker = new HashSet<>();
+  /** By a server's id, why the broker has failed for it. It is not waited for again. */
+  private final Map<String, String> lostByBroker = new HashMap<>();
 
   TaskLogs(SwarmSession session) {
     this.session = session;
@@ -45,11 +45,14 @@ public final class TaskLogs {
     if (session.isDirect(server)) {
       ways.add(() -> fromDaemon(server, task, lines));
     }
-    if (!lostByBroker.contains(node.id())) {
+    List<String> reasons = new ArrayList<>();
+    String earlierFailure = lostByBroker.get(node.id());
+    if (earlierFailure == null) {
       ways.add(() -> fromBroker(server, task, lines));
+    } else {
+      reasons.add(earlierFailure);
     }
     ways.add(() -> LogRelay.read(session, node, task, lines));
-    List<String> reasons = new ArrayList<>();
     for (Supplier<List<String>> way : ways) {
       try {
         List<String> log = way.get();
@@ -98,7 +101,7 @@ public final class TaskLogs {
     try {
       return session.swarm().log(task, lines);
     } catch (TrivetException e) {
-      lostByBroker.add(server.id());
+      lostByBroker.put(server.id(), String.valueOf(e.getMessage()));
       session
           .progress()
           .say(
