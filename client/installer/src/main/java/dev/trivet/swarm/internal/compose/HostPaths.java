@@ -1,4 +1,4 @@
-package dev.trivet.swarm.internal;
+package dev.trivet.swarm.internal.compose;
 
 import java.nio.file.Path;
 import java.util.Set;
