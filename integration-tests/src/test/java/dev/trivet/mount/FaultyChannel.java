@@ -149,14 +149,16 @@ final class FaultyChannel extends Channel implements SessionTransport.Intercepto
       @Override
       public <Q, A> Supplier<A> begin(
           MethodDescriptor<Q, A> method, Q request, CallOptions options) {
+        Q changed;
         try {
           admit(method);
+          changed = sent(request);
         } catch (StatusRuntimeException e) {
           return () -> {
             throw e;
           };
         }
-        Supplier<A> begun = next.begin(method, sent(request), options);
+        Supplier<A> begun = next.begin(method, changed, options);
         return () -> received(begun.get());
       }
     };

@@ -228,6 +228,27 @@ final class SharedModelIT {
     }
   }
 
+  /** The caller of the downgrade is killed, just after another mount has taken a shared lock. */
+  @Test
+  void anAbandonedDowngradeDoesNotMakeASharedRangeExclusiveAgain() {
+    String volume = node.newSharedVolume(0);
+    LockRange range = LockRange.newBuilder().setEnd(9).build();
+    HeldLock shared = new HeldLock(1, 1, 1, range);
+    HeldLock exclusive = new HeldLock(1, 1, 1, range.toBuilder().setIsExclusive(true).build());
+    try (SharingMount one = new SharingMount(node, volume);
+        SharingMount other = new SharingMount(node, volume)) {
+      one.put("file", new byte[1]);
+      long file = one.open("file");
+      assertThat(other.open("file")).isEqualTo(file);
+      assertThat(one.locks().tryLock(file, exclusive)).isTrue();
+
+      assertThat(one.locks().tryLock(file, shared, () -> other.locks().tryLock(file, shared)))
+          .isFalse();
+
+      assertThat(other.locks().test(file, shared)).isNull();
+    }
+  }
+
   @Test
   void writesToAFileThatStaysOpenReachTheOtherMounts() {
     String volume = node.newSharedVolume(0);

@@ -157,6 +157,8 @@ final class SharingProgram implements AutoCloseable {
   private void mount() {
     FaultyChannel channel = new FaultyChannel(node.client().channel());
     Random faults = new Random(random.nextLong());
+    channel.sendsAhead = true;
+    channel.isGrpcOnly = faults.nextInt(3) == 0;
     channel.losesResponse = () -> faults.nextInt(30) == 0;
     channel.response = bug;
     // Slow followers show a writer that does not wait for them.

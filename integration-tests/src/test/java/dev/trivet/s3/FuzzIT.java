@@ -2,6 +2,7 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.api.volumes.SessionFuzzTarget;
 import dev.trivet.extents.UploadFuzzTarget;
 import dev.trivet.frames.FrameFuzzTarget;
 import java.io.File;
@@ -19,8 +20,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A short seeded Jazzer run of each of the {@link FuzzTargets}, of the frame parser and of the
- * upload frames. For a longer search, set the properties {@code trivet.fuzz.runs} and {@code
- * trivet.fuzz.seed}. A failure shows its input in Base64.
+ * frames of uploads and sessions. For a longer search, set the properties {@code trivet.fuzz.runs}
+ * and {@code trivet.fuzz.seed}. A failure shows its input in Base64.
  */
 @Tag("long")
 final class FuzzIT {
@@ -30,12 +31,13 @@ final class FuzzIT {
   /** What the targets use. Jazzer reads every class on its path before it starts. */
   private static final Pattern NEEDED =
       Pattern.compile(
-          "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api|grpc-stub");
+          "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api|grpc-stub|rocksdb|failureaccess");
 
   static Stream<Arguments> targets() {
     return Stream.of(
         Arguments.of(FrameFuzzTarget.class, FrameFuzzTarget.seeds()),
         Arguments.of(UploadFuzzTarget.class, UploadFuzzTarget.seeds()),
+        Arguments.of(SessionFuzzTarget.class, SessionFuzzTarget.seeds()),
         Arguments.of(FuzzTargets.Signature.class, FuzzTargets.Signature.seeds()),
         Arguments.of(FuzzTargets.Chunks.class, FuzzTargets.Chunks.seeds()),
         Arguments.of(FuzzTargets.Xml.class, FuzzTargets.Xml.seeds()),

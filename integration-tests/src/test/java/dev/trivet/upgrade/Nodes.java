@@ -3,6 +3,7 @@ package dev.trivet.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Maps;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import java.io.IOException;
@@ -40,6 +41,17 @@ final class Nodes implements AutoCloseable {
 
   void start(String name, Version version) throws IOException {
     version.start(get(name), addresses);
+  }
+
+  /** Starts a node that tells clients an address at which nothing listens. */
+  void startWithWrongAddress(String name, Version version) throws IOException {
+    Map<String, NodeProcess.Addresses> wrong =
+        Maps.transformValues(
+            addresses,
+            at ->
+                new NodeProcess.Addresses(
+                    at.raft(), at.peer(), at.client().replace("127.0.0.1", "127.0.0.2")));
+    version.start(get(name), wrong, "--bind", "127.0.0.1");
   }
 
   /** Starts a node that waits to be added to a running cluster. */

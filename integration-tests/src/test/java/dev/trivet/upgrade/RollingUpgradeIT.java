@@ -308,7 +308,7 @@ final class RollingUpgradeIT {
     }
   }
 
-  private static void makeLeader(TrivetClient root, String name) {
+  static void makeLeader(TrivetClient root, String name) {
     await()
         .atMost(Nodes.LIMIT)
         .ignoreException(TrivetException.class)

@@ -87,7 +87,8 @@ public record Version(List<String> java) {
    *
    * @param members the addresses of all initial members, by name
    */
-  void start(NodeProcess node, Map<String, NodeProcess.Addresses> members) throws IOException {
+  void start(NodeProcess node, Map<String, NodeProcess.Addresses> members, String... options)
+      throws IOException {
     NodeProcess.Addresses own = Objects.requireNonNull(members.get(node.name()));
     List<String> initial = new ArrayList<>();
     members.forEach(
@@ -98,6 +99,7 @@ public record Version(List<String> java) {
     command.addAll(List.of("--data", node.folder().toString(), "--client", own.client()));
     command.addAll(List.of("--raft", own.raft(), "--peer", own.peer()));
     command.addAll(List.of("--initial", String.join(",", initial)));
+    command.addAll(List.of(options));
     node.start(command);
   }
 
