@@ -93,7 +93,7 @@ final class ControlledClasses {
   private static void sleeping(CodeBuilder code, CodeElement element) {
     if (element instanceof InvokeInstruction call
         && call.name().equalsString("sleepUninterruptibly")) {
-      code.invokestatic(ClassDesc.of(Thread.class.getName()), "sleep", call.typeSymbol());
+      code.invokestatic(ClassDesc.of(Run.class.getName()), "sleep", call.typeSymbol());
     } else if (element instanceof InvokeInstruction call
         && call.owner().asSymbol().equals(TIME_UNIT)
         && call.name().equalsString("sleep")) {

@@ -1,6 +1,7 @@
 package dev.trivet.chaos.schedule;
 
 import dev.trivet.errors.TrivetException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -62,6 +63,16 @@ public final class Run {
     if (time > 0) {
       Runtime.onThreadSleepMillis(Math.ceilDiv(unit.toNanos(time), 1_000_000));
     }
+  }
+
+  /** Replaces Guava's sleep. */
+  public static void sleep(long time, TimeUnit unit) throws InterruptedException {
+    sleep(unit, time);
+  }
+
+  /** Replaces Guava's sleep. */
+  public static void sleep(Duration time) throws InterruptedException {
+    sleep(TimeUnit.NANOSECONDS, time.toNanos());
   }
 
   /**
