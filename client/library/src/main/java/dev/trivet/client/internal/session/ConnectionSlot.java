@@ -1,7 +1,5 @@
 package dev.trivet.client.internal.session;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.SocketMessages;
@@ -17,15 +15,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps at most one connection of a session, and moves it to the node that is wanted whenever that
  * can be reached. Thread-safe.
  */
 final class ConnectionSlot {
-  private static final Logger LOG = LoggerFactory.getLogger(ConnectionSlot.class);
   private static final Duration CONNECT = Duration.ofSeconds(2);
 
   /** Outlasts the election after which the client knows another leader. */
@@ -127,7 +122,7 @@ final class ConnectionSlot {
     try {
       connection = new SessionConnection(SocketMessages.open(frames, endpoint, CONNECT));
     } catch (TrivetException e) {
-      LOG.debug(getMarker("ConnectionSlot.connect-failed"), "failed to connect to {}", endpoint, e);
+      // gRPC takes over if no node is left, and reports the cause.
       boolean isUnsupported =
           e.code() == ErrorCode.UNIMPLEMENTED || e.code() == ErrorCode.TOO_MANY_REQUESTS;
       avoid(endpoint, isUnsupported ? AVOID_UNSUPPORTED : AVOID_FAILED);
