@@ -43,6 +43,7 @@ final class LockEpochsTest {
     assertThat(mounts().getLocksInMemory()).isTrue();
     assertThat(request(B, LOCK).getIsStale()).isTrue();
     assertThat(request(B, LOCK + epoch()).getIsStale()).isTrue();
+    assertThat(request(B, LOCK).hasConflict()).as("what an older process looks at").isTrue();
     assertThat(mounts().getMountsList()).allMatch(mount -> mount.getLockedFiles() == 0);
   }
 

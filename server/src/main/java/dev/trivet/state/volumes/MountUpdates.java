@@ -113,6 +113,8 @@ public final class MountUpdates {
       if ((command.hasLocks() || command.hasLocksStored())
           && mounts.lockEpochs().isStale(command)) {
         result.setIsStale(true);
+        // An older process does not know that field, and must not take the result for a grant.
+        command.getLocks().getRangesList().stream().findFirst().ifPresent(result::setConflict);
       } else if (command.hasLocks()) {
         LockTable.update(context, session, mounts, mounts.lockEpochs().locksOf(command), result);
       } else if (command.hasLocksStored()) {
