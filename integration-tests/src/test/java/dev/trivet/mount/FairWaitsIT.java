@@ -12,9 +12,9 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
+import dev.trivet.proto.internal.sessions.LocksResponse;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.sharing.LockRange;
-import dev.trivet.proto.sharing.MountUpdateResult;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import java.io.IOException;
 import java.util.Objects;
@@ -182,7 +182,7 @@ final class FairWaitsIT {
         };
     slow.channel.response =
         response -> {
-          if (response instanceof MountUpdateResult result && result.hasConflict()) {
+          if (response instanceof LocksResponse decided && decided.getResult().hasConflict()) {
             onAnotherThread(() -> locks.unlock(file, lock.owner(), range));
           }
           return response;
