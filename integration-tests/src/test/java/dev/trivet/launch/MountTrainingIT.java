@@ -7,11 +7,16 @@ import dev.trivet.api.ApiCluster;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
+import dev.trivet.nio.TrivetFileSystems;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,9 +53,10 @@ final class MountTrainingIT {
       long updates = SharedTraining.run(client, "site", Duration.ZERO);
 
       assertThat(updates).isEqualTo(2);
-      await()
-          .untilAsserted(
-              () -> assertThat(client.volumes().get("site").getUsedBytes()).isEqualTo(512));
+      try (FileSystem volume = TrivetFileSystems.open(client, "site", Map.of())) {
+        byte[] session = Files.readAllBytes(volume.getPath("/session"));
+        assertThat(ByteBuffer.wrap(session).getLong()).isEqualTo(updates);
+      }
     }
   }
 }
