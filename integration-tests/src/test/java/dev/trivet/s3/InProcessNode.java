@@ -15,6 +15,7 @@ import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeOptions;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.blobs.ObjectTransaction;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -62,6 +64,9 @@ final class InProcessNode implements AutoCloseable {
     cluster.awaitStart("n1");
     url = "http://" + address;
     client = TestClients.connect(List.of(cluster.endpoint()));
+    // A new cluster reaches its feature level with the leader's first command.
+    Awaitility.await()
+        .until(() -> client.cluster().status().getFeatureLevel() == FeatureLevel.HIGHEST);
     s3 = s3At(url);
     Files.writeString(directory.resolve("secret"), SECRET);
     Files.writeString(directory.resolve("key"), KEY_ID + "\n" + SECRET + "\n");
