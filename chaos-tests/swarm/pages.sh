@@ -40,7 +40,7 @@ test_first_stack() {
 }
 
 test_sftp() {
-  local page=how-to/backup-sftp.md heading='Back up to an SFTP server' keys=$LAB_DIR/ssh/client/id_ed25519.pub
+  local page=reference/backups.md heading='Back up to an SFTP server' keys=$LAB_DIR/ssh/client/id_ed25519.pub
   ensure_installed
   cp "$keys" "$work/authorized-keys"
   {
