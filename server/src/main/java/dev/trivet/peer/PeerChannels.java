@@ -29,6 +29,12 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private static final WriteBufferWaterMark WRITE_BUFFER =
       new WriteBufferWaterMark(256 << 10, 512 << 10);
 
+  /**
+   * The kernel doubles its pauses between attempts to reach a silent host, and Netty would wait for
+   * 30 seconds. A new attempt finds a server that has returned sooner.
+   */
+  private static final int CONNECT_MILLIS = 3_500;
+
   private final PeerTrust trust;
   private final String clusterId;
   private final Member self;
@@ -180,6 +186,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
         .channelType(EpollSocketChannel.class)
         .eventLoopGroup(NetworkLoops.group())
         .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .intercept(new Handshake.Password(trust.secret()))
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(4, TimeUnit.SECONDS)

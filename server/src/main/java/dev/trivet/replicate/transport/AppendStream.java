@@ -35,12 +35,16 @@ final class AppendStream {
 
   private static final int MAX_UNANSWERED = 64;
 
+  /** Half of the window, so that heartbeats cannot keep entries out of it. */
+  private static final int MAX_UNANSWERED_HEARTBEATS = MAX_UNANSWERED / 2;
+
   /** Far below Ratis's write queue of 64 MB, which blocks a follower's network thread when full. */
   private static final long MAX_UNANSWERED_BYTES = 16 << 20;
 
   private final Reader reader;
   private final Runnable onChange;
   private final AtomicInteger unanswered = new AtomicInteger();
+  private final AtomicInteger unansweredHeartbeats = new AtomicInteger();
 
   /** The size of each request with entries in flight, by call id. {@link #hasRoom} bounds it. */
   private final Map<Long, Integer> sizes = new ConcurrentHashMap<>();
@@ -88,7 +92,7 @@ final class AppendStream {
     return fault;
   }
 
-  /** The number of requests with entries that are in flight. */
+  /** The number of requests in flight, including heartbeats. */
   int unanswered() {
     return unanswered.get();
   }
@@ -98,13 +102,23 @@ final class AppendStream {
     return unanswered.get() < MAX_UNANSWERED && unansweredBytes.get() < MAX_UNANSWERED_BYTES;
   }
 
+  /**
+   * Whether another heartbeat may be sent. A window that is full of entries does not prevent one,
+   * because a follower that waits for its disk must still hear from its leader.
+   */
+  boolean hasRoomForHeartbeat() {
+    return unansweredHeartbeats.get() < MAX_UNANSWERED_HEARTBEATS;
+  }
+
   void send(AppendEntriesRequestProto request) {
     ClientCallStreamObserver<AppendFrame> open = requests;
     if (open == null || fault != null) {
       return;
     }
-    if (request.getEntriesCount() > 0) {
-      unanswered.incrementAndGet();
+    unanswered.incrementAndGet();
+    if (request.getEntriesCount() == 0) {
+      unansweredHeartbeats.incrementAndGet();
+    } else {
       unansweredBytes.addAndGet(request.getSerializedSize());
       sizes.put(request.getServerRequest().getCallId(), request.getSerializedSize());
     }
@@ -157,12 +171,12 @@ final class AppendStream {
         end(e);
         return;
       }
-      if (!reply.getIsHearbeat()) {
-        unanswered.decrementAndGet();
-        Integer size = sizes.remove(reply.getServerReply().getCallId());
-        if (size != null) {
-          unansweredBytes.addAndGet(-size);
-        }
+      unanswered.decrementAndGet();
+      Integer size = sizes.remove(reply.getServerReply().getCallId());
+      if (size == null) {
+        unansweredHeartbeats.decrementAndGet();
+      } else {
+        unansweredBytes.addAndGet(-size);
       }
       reader.read(reply, frame.getIsAwaited());
     }

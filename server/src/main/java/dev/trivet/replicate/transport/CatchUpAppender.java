@@ -91,7 +91,9 @@ abstract class CatchUpAppender extends LogAppenderBase {
   }
 
   private void call(RequestSource source) throws InterruptedIOException, InterruptedException {
-    if (isTaken(source)) {
+    long next = getFollower().getNextIndex();
+    // A former leader rejects one request for each entry that only it has. That is progress too.
+    if (isTaken(source) || getFollower().getNextIndex() < next) {
       refusals = 0;
     } else {
       refusals++;

@@ -51,7 +51,7 @@ final class StreamingAppender extends CatchUpAppender {
   private static final Set<AppendResult> IS_ANOTHER_LOG =
       EnumSet.of(AppendResult.INCONSISTENCY, AppendResult.UNRECOGNIZED);
 
-  /** The stream is abandoned if the follower does not respond to entries for this long. */
+  /** The stream is abandoned if the follower does not respond to requests for this long. */
   private static final long SILENCE_MILLIS = 3_000;
 
   /** The backoff before another stream is opened. */
@@ -331,6 +331,12 @@ final class StreamingAppender extends CatchUpAppender {
    * purged.
    */
   private boolean sendOne(AppendStream to, boolean isHeartbeat) throws RaftLogIOException {
+    if (isHeartbeat && !to.hasRoomForHeartbeat()) {
+      // Those in flight serve its purpose. A response makes this appender send the commit index.
+      resetHeartbeatTrigger();
+      getFollower().updateLastRpcSendTime(true);
+      return true;
+    }
     @Nullable AppendEntriesRequestProto request = nextRequest(isHeartbeat);
     if (request == null) {
       return false;

@@ -37,15 +37,29 @@ final class AppendStreamTest {
     }
     assertThat(stream.hasRoom()).isFalse();
 
-    var reply =
-        AppendEntriesReplyProto.newBuilder()
-            .setServerReply(RaftRpcReplyProto.newBuilder().setCallId(2));
-    responses.accept(
-        AppendFrame.newBuilder()
-            .setContent(com.google.protobuf.ByteString.copyFrom(reply.build().toByteArray()))
-            .build());
+    respondTo(2);
 
     assertThat(stream.hasRoom()).isTrue();
+  }
+
+  @Test
+  void unansweredHeartbeatsAreLimitedAndTakeRoomFromEntries() {
+    AppendStream stream = open();
+    long call = 0;
+    while (stream.hasRoomForHeartbeat() && call < 1000) {
+      stream.send(request(++call, 0).toBuilder().clearEntries().build());
+    }
+    assertThat(call).isEqualTo(32);
+    while (stream.hasRoom()) {
+      stream.send(request(++call, 1));
+    }
+    assertThat(call).isEqualTo(64);
+
+    respondTo(40);
+    assertThat(stream.hasRoomForHeartbeat()).isFalse();
+    respondTo(1);
+    assertThat(stream.hasRoomForHeartbeat()).isTrue();
+    assertThat(stream.unanswered()).isEqualTo(62);
   }
 
   @Test
@@ -64,6 +78,16 @@ final class AppendStreamTest {
 
     canceller.join();
     assertThat(events).containsExactly("sent", "cancelled");
+  }
+
+  private void respondTo(long call) {
+    var reply =
+        AppendEntriesReplyProto.newBuilder()
+            .setServerReply(RaftRpcReplyProto.newBuilder().setCallId(call));
+    responses.accept(
+        AppendFrame.newBuilder()
+            .setContent(com.google.protobuf.ByteString.copyFrom(reply.build().toByteArray()))
+            .build());
   }
 
   private static AppendEntriesRequestProto request(long call, int bytes) {
