@@ -45,6 +45,7 @@ final class SchedulingRules {
           "DurableVotes",
           "FrameHandshake",
           "GroupCommit",
+          "HandshakeGate",
           "HttpConnection",
           "IdempotentTransactions",
           "JournalAwareLog",
@@ -74,6 +75,7 @@ final class SchedulingRules {
           "StreamingAppender",
           "ThrottledDeleter",
           "WaitQueue",
+          "WaitingConnections",
           "WatchHub");
 
   private static final DescribedPredicate<JavaClass> SERVER =

@@ -4,6 +4,7 @@ import dev.trivet.api.ClientApi;
 import dev.trivet.api.frames.FrameHandler;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.api.port.Served;
+import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.s3.S3Options;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.scrub.ScrubService;
@@ -114,10 +115,12 @@ public final class ApiLayer {
             storage.placement()::absentHolders,
             storage.placement()::isReplaced);
     Served served = api.console().addTo(api.served().with(scrubs)).to(options.origins());
+    HandshakeGate gate =
+        new HandshakeGate(new CatchUpProbe(below.replication().replica())::isBehind);
     node.own(
             new ClientPort(
                 options.bind(options.addresses().client()), options.tls().client(), served))
-        .start();
+        .start(gate);
     S3Options s3 = options.s3();
     if (s3 != null) {
       Path spool = node.folder().resolve(DataParts.SPOOL);
@@ -129,7 +132,7 @@ public final class ApiLayer {
                   options.tls().client(),
                   spool,
                   api.monitoring()))
-          .start(options.bind(s3.address()));
+          .start(options.bind(s3.address()), gate);
     }
   }
 }

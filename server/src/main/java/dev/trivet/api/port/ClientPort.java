@@ -7,8 +7,10 @@ import dev.trivet.api.port.grpc.ProtocolDetector;
 import dev.trivet.api.port.http.HttpConnections;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.port.http.HttpRoutes;
+import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.ResponseBackpressure;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.NetworkLoops;
 import dev.trivet.peer.internal.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
@@ -176,6 +178,12 @@ public final class ClientPort implements AutoCloseable {
    * @throws IOException when the address cannot be bound: nothing is left running
    */
   public void start() throws IOException {
+    start(new HandshakeGate());
+  }
+
+  /** The same, with a gate for TLS handshakes that the node's ports share. */
+  @Internal
+  public void start(HandshakeGate gate) throws IOException {
     if (running != null) {
       throw new IllegalStateException("started already, at port " + port());
     }
@@ -188,7 +196,7 @@ public final class ClientPort implements AutoCloseable {
             calls,
             answers.allBytes());
     FrameConnections frames = new FrameConnections(served.frameService(), calls);
-    Server server = build(connections, frames, calls);
+    Server server = build(connections, frames, calls, gate);
     try {
       server.start();
     } catch (IOException e) {
@@ -218,15 +226,18 @@ public final class ClientPort implements AutoCloseable {
   }
 
   private Server build(
-      HttpConnections connections, FrameConnections frames, ExecutorService calls) {
+      HttpConnections connections,
+      FrameConnections frames,
+      ExecutorService calls,
+      HandshakeGate gate) {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 address,
-                PortCredentials.of(
+                PortCredentials.gated(
                     new ProtocolDetector(connections, frames, limits, singleRequestPaths()),
                     certificates,
-                    calls))
-            .channelType(EpollServerSocketChannel.class)
+                    gate))
+            .channelFactory(() -> newListener(gate))
             .bossEventLoopGroup(NetworkLoops.group())
             .workerEventLoopGroup(NetworkLoops.group())
             .executor(MoreExecutors.directExecutor())
@@ -252,6 +263,14 @@ public final class ClientPort implements AutoCloseable {
       builder.fallbackHandlerRegistry(otherwise);
     }
     return builder.build();
+  }
+
+  private EpollServerSocketChannel newListener(HandshakeGate gate) {
+    EpollServerSocketChannel listener = new EpollServerSocketChannel();
+    if (certificates != null) {
+      listener.pipeline().addLast(gate.newAcceptor());
+    }
+    return listener;
   }
 
   private Set<AsciiString> singleRequestPaths() {

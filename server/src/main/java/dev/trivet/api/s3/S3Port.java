@@ -2,6 +2,7 @@ package dev.trivet.api.s3;
 
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.monitor.Monitoring;
+import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.s3.auth.S3Authenticator;
 import dev.trivet.api.s3.auth.S3Authorizer;
@@ -10,6 +11,7 @@ import dev.trivet.api.s3.call.Transfers;
 import dev.trivet.api.s3.http.HttpLimits;
 import dev.trivet.api.s3.http.HttpServer;
 import dev.trivet.api.s3.objects.BodyReceiver;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import java.io.IOException;
@@ -53,8 +55,14 @@ public final class S3Port implements AutoCloseable {
   }
 
   public void start(InetSocketAddress address) throws IOException {
+    start(address, new HandshakeGate());
+  }
+
+  /** The same, with a gate for TLS handshakes that the node's ports share. */
+  @Internal
+  public void start(InetSocketAddress address, HandshakeGate gate) throws IOException {
     Files.createDirectories(spoolDirectory);
-    var _ = server.start(address);
+    var _ = server.start(address, gate);
   }
 
   @Override

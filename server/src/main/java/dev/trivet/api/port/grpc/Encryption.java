@@ -8,6 +8,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.ProtocolNegotiationEvent;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -17,6 +18,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,10 +33,18 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
   private final SslContext tls;
   private final InternalProtocolNegotiator.ProtocolNegotiator inside;
-  private final Executor threads;
+  private final Function<Channel, Executor> threads;
 
   public Encryption(
       SslContext tls, InternalProtocolNegotiator.ProtocolNegotiator inside, Executor threads) {
+    this((Channel _) -> threads, tls, inside);
+  }
+
+  /** With an executor for each connection. */
+  Encryption(
+      Function<Channel, Executor> threads,
+      SslContext tls,
+      InternalProtocolNegotiator.ProtocolNegotiator inside) {
     this.tls = tls;
     this.inside = inside;
     this.threads = threads;
@@ -59,10 +69,10 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
   private static final class Handshake extends ChannelInboundHandlerAdapter {
     private final SslContext tls;
     private final ChannelHandler next;
-    private final Executor threads;
+    private final Function<Channel, Executor> threads;
     private ProtocolNegotiationEvent ready = InternalProtocolNegotiationEvent.getDefault();
 
-    Handshake(SslContext tls, ChannelHandler next, Executor threads) {
+    Handshake(SslContext tls, ChannelHandler next, Function<Channel, Executor> threads) {
       this.tls = tls;
       this.next = next;
       this.threads = threads;
@@ -70,7 +80,7 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      SslHandler handler = tls.newHandler(context.alloc(), threads);
+      SslHandler handler = tls.newHandler(context.alloc(), threads.apply(context.channel()));
       handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
       context.pipeline().addBefore(context.name(), null, handler);
     }

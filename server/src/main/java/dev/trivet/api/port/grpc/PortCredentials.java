@@ -1,5 +1,7 @@
 package dev.trivet.api.port.grpc;
 
+import dev.trivet.api.port.limits.HandshakeGate;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.peer.internal.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
@@ -27,6 +29,17 @@ public final class PortCredentials {
         certificates == null
             ? detector
             : new Encryption(TlsContexts.ofClientPort(certificates), detector, handshakes));
+  }
+
+  /** The same, with handshakes that wait for their turn at a gate. */
+  @Internal
+  public static ServerCredentials gated(
+      ProtocolDetector detector, @Nullable Certificates certificates, HandshakeGate gate) {
+    GrpcCheck.requireTestedVersion();
+    return InternalNettyServerCredentials.create(
+        certificates == null
+            ? detector
+            : new Encryption(gate::executorOf, TlsContexts.ofClientPort(certificates), detector));
   }
 
   /** The same for the peer port, which serves gRPC and frames. */

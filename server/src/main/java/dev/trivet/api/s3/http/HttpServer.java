@@ -6,6 +6,8 @@ import dev.trivet.api.http.HttpConnection;
 import dev.trivet.api.http.HttpConnectionGroup;
 import dev.trivet.api.http.HttpSettings;
 import dev.trivet.api.http.RequestHandler;
+import dev.trivet.api.port.limits.HandshakeGate;
+import dev.trivet.internal.Internal;
 import dev.trivet.peer.NetworkLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -73,8 +75,18 @@ public final class HttpServer implements AutoCloseable {
 
   /** Binds the address and returns the port, which is chosen freely if the address has port 0. */
   public int start(InetSocketAddress address) throws IOException {
+    return start(address, new HandshakeGate());
+  }
+
+  /** The same, with a gate for TLS handshakes that the node's ports share. */
+  @Internal
+  public int start(InetSocketAddress address, HandshakeGate gate) throws IOException {
+    ServerBootstrap server = new ServerBootstrap();
+    if (tls != null) {
+      server.handler(gate.newAcceptor());
+    }
     ChannelFuture bound =
-        new ServerBootstrap()
+        server
             .group(NetworkLoops.group())
             .channel(EpollServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
@@ -85,7 +97,7 @@ public final class HttpServer implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
-                    accept(channel);
+                    accept(channel, gate);
                   }
                 })
             .bind(address)
@@ -97,9 +109,9 @@ public final class HttpServer implements AutoCloseable {
     return ((InetSocketAddress) bound.channel().localAddress()).getPort();
   }
 
-  private void accept(SocketChannel channel) {
+  private void accept(SocketChannel channel, HandshakeGate gate) {
     if (connections.accept(channel.pipeline().lastContext(), this::newRequest) && tls != null) {
-      channel.pipeline().addFirst(tls.newHandler(channel.alloc(), threads));
+      channel.pipeline().addFirst(tls.newHandler(channel.alloc(), gate.executorOf(channel)));
     }
   }
 

@@ -45,6 +45,7 @@ public final class FrameClient implements AutoCloseable {
   private final Map<String, Long> unsupportedUntilNanos = new ConcurrentHashMap<>();
   private final Map<String, Semaphore> backlogs = new ConcurrentHashMap<>();
   private final Set<FrameConnection> open = ConcurrentHashMap.newKeySet();
+  private final HandshakeBackoff backoff = new HandshakeBackoff();
   private final NearestCalls nearest;
   private final NearestUploads uploads;
   private volatile boolean isClosed;
@@ -124,6 +125,9 @@ public final class FrameClient implements AutoCloseable {
     if (unsupportedUntilNanos.containsKey(endpoint)) {
       throw unsupported(endpoint);
     }
+    if (backoff.isPaused(endpoint, now)) {
+      throw ErrorCode.UNREACHABLE.exception(endpoint + " is too slow for new connections");
+    }
     long deadline = now + timeout.toNanos();
     try {
       return attempt(endpoint, deadline, outputBytes);
@@ -151,7 +155,7 @@ public final class FrameClient implements AutoCloseable {
       if (isClosed) {
         throw ErrorCode.STOPPING.exception("the client is closed");
       }
-      if (!connection.greet(deadline)) {
+      if (!greet(connection, endpoint, deadline)) {
         unsupportedUntilNanos.put(endpoint, System.nanoTime() + UNSUPPORTED_FOR.toNanos());
         throw unsupported(endpoint);
       }
@@ -159,6 +163,21 @@ public final class FrameClient implements AutoCloseable {
       return connection;
     } catch (RuntimeException e) {
       connection.close();
+      throw e;
+    }
+  }
+
+  /** Includes the TLS handshake. */
+  private boolean greet(FrameConnection connection, String endpoint, long deadline) {
+    long began = System.nanoTime();
+    try {
+      boolean isSupported = connection.greet(deadline);
+      backoff.succeeded(endpoint);
+      return isSupported;
+    } catch (TrivetException e) {
+      if (tls != null && e.code() == ErrorCode.DEADLINE_EXCEEDED) {
+        backoff.timedOut(endpoint, began, System.nanoTime());
+      }
       throw e;
     }
   }
