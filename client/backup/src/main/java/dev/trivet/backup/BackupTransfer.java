@@ -27,12 +27,14 @@ import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.ReadExtentRequest;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.internal.definitions.Definitions;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,17 +96,23 @@ public final class BackupTransfer {
    */
   public static BackupSummary run(
       TrivetClient client, Storage storage, Repository.Options options) {
-    return run(client, storage, options, /* isOffsite= */ false);
+    return run(
+        client, storage, options, /* isOffsite= */ false, _ -> Definitions.getDefaultInstance());
   }
 
   /**
-   * The same, with a statement for the verdict.
+   * The same, with a statement for the verdict, and with definitions.
    *
    * @param isOffsite the repository outlives the cluster's servers, wherever it seems to be
+   * @param definitions reads what the backup holds besides the data
    */
   @Internal
   public static BackupSummary run(
-      TrivetClient client, Storage storage, Repository.Options options, boolean isOffsite) {
+      TrivetClient client,
+      Storage storage,
+      Repository.Options options,
+      boolean isOffsite,
+      Function<Repository, Definitions> definitions) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
     int featureLevel = client.cluster().status().getFeatureLevel();
     BackupCalls calls = new BackupCalls(client);
@@ -113,7 +121,8 @@ public final class BackupTransfer {
         options.progress(),
         () -> {
           Repository repository = Repository.openOrCreate(storage, options);
-          BackupSummary backup = transfer(calls, repository, featureLevel);
+          BackupSummary backup =
+              transfer(calls, repository, featureLevel, definitions.apply(repository));
           new HistoryReport(client, repository)
               .added(backup, options.passphrase() != null, isOffsite);
           return backup;
@@ -121,7 +130,7 @@ public final class BackupTransfer {
   }
 
   private static BackupSummary transfer(
-      BackupCalls calls, Repository repository, int featureLevel) {
+      BackupCalls calls, Repository repository, int featureLevel, Definitions definitions) {
     try (RepositoryLock lock = repository.lockShared()) {
       if (featureLevel >= FORMAT_2_LEVEL) {
         repository.upgrade();
@@ -136,7 +145,7 @@ public final class BackupTransfer {
           try {
             transfer.sendContent();
             if (attempt == MAX_ATTEMPTS || !damage.locate()) {
-              return transfer.commit(lock, sentBytes);
+              return transfer.commit(lock, sentBytes, definitions);
             }
             sentBytes += writer.finish();
           } finally {
@@ -314,7 +323,11 @@ public final class BackupTransfer {
     }
   }
 
-  private BackupSummary commit(RepositoryLock lock, long earlierSentBytes) {
+  private BackupSummary commit(
+      RepositoryLock lock, long earlierSentBytes, Definitions definitions) {
+    if (definitions.getSerializedSize() > 0) {
+      root.setDefinitions(definitions);
+    }
     draft.sections().forEach(section -> root.addSectionsBuilder().setSection(section));
     if (draft.lostExtents() > 0) {
       try (ChunkReader chunks = new ChunkReader(writer::read)) {
@@ -361,6 +374,8 @@ public final class BackupTransfer {
         .setUsers(keys.getUsers())
         .setVolumes(count(index, Section.Kind.VOLUME))
         .setBuckets(count(index, Section.Kind.BUCKET))
+        .setServices(index.getDefinitions().getSwarm().getServicesCount())
+        .setWebhooks(index.getDefinitions().getWebhooksCount())
         .setSizeBytes(draft.contentBytes())
         .setLostExtents(draft.lostExtents())
         .setLostTotal(sections.stream().mapToLong(SectionIndex::getLostTotal).sum());

@@ -87,8 +87,11 @@ final class AuditedCalls {
     add(ALWAYS, "trivet.v1.StorageAccess", "Grant Revoke");
     add(NEVER, "trivet.accesskeys.v1.AccessKeys", "List");
     add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete Import");
-    add(NEVER, "trivet.webhooks.v1.Webhooks", "List GetEventRules");
-    add(ALWAYS, "trivet.webhooks.v1.Webhooks", "Set Remove Test Dismiss Skip SetEventRules");
+    add(NEVER, "trivet.webhooks.v1.Webhooks", "List Export GetEventRules");
+    add(
+        ALWAYS,
+        "trivet.webhooks.v1.Webhooks",
+        "Set SetExported Remove Test Dismiss Skip SetEventRules");
     add(NEVER, "trivet.console.v1.Console", "GetOverview");
     add(ALWAYS, "trivet.console.v1.Console", "PresignUrl");
     add(

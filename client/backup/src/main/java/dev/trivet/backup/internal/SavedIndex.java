@@ -7,6 +7,7 @@ import com.google.protobuf.WireFormat;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.internal.definitions.Definitions;
 import dev.trivet.proto.snapshot.SnapshotEnd;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,7 +16,8 @@ import java.util.List;
 /**
  * The index of a backup of either format, without its lists of chunks and extents in parsed form.
  */
-public record SavedIndex(BackupHead head, List<SavedSection> sections, SnapshotEnd end) {
+public record SavedIndex(
+    BackupHead head, List<SavedSection> sections, SnapshotEnd end, Definitions definitions) {
   /** Parses a {@code BackupIndex}. The result shares the array. */
   public static SavedIndex parse(byte[] payload) throws IOException {
     ByteString bytes = UnsafeByteOperations.unsafeWrap(payload);
@@ -34,7 +36,8 @@ public record SavedIndex(BackupHead head, List<SavedSection> sections, SnapshotE
         rest.mergeFrom(bytes.substring(start, in.getTotalBytesRead()));
       }
     }
-    return new SavedIndex(rest.getHead(), List.copyOf(sections), rest.getEnd());
+    return new SavedIndex(
+        rest.getHead(), List.copyOf(sections), rest.getEnd(), rest.getDefinitions());
   }
 
   /** The {@link SavedSection#header} of each section. */

@@ -23,6 +23,7 @@ import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
+import dev.trivet.proto.internal.definitions.Definitions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -145,7 +146,13 @@ final class BackupCreateCommand implements Callable<Integer> {
     BackupSummary backup;
     try (TerminalProgress progress = new TerminalProgress(output);
         TrivetClient client = connection.connect()) {
-      backup = BackupTransfer.run(client, storage, repo.options(progress), isOffsite);
+      backup =
+          BackupTransfer.run(
+              client,
+              storage,
+              repo.options(progress),
+              isOffsite,
+              _ -> Definitions.getDefaultInstance());
     }
     output.show(
         () -> backup, () -> List.of(backup.getId()), () -> output.line(describe(backup, storage)));

@@ -54,6 +54,12 @@ final class TargetCipher {
 
   /** Null if there is no target, or if it was encrypted under another secret file. */
   @Nullable ReceiverAddress decrypt(WebhookConfig config) {
+    WebhookTarget target = targetOf(config);
+    return target == null ? null : ReceiverAddress.of(target);
+  }
+
+  /** Null in the same cases. */
+  @Nullable WebhookTarget targetOf(WebhookConfig config) {
     ByteString stored = config.getEncryptedTarget();
     if (stored.size() < NONCE_BYTES) {
       return null;
@@ -64,8 +70,7 @@ final class TargetCipher {
               Cipher.DECRYPT_MODE,
               config.getIsProtected() ? secret : ClusterSecret.NONE,
               stored.substring(0, NONCE_BYTES).toByteArray());
-      return ReceiverAddress.of(
-          WebhookTarget.parseFrom(cipher.doFinal(stored.substring(NONCE_BYTES).toByteArray())));
+      return WebhookTarget.parseFrom(cipher.doFinal(stored.substring(NONCE_BYTES).toByteArray()));
     } catch (GeneralSecurityException | InvalidProtocolBufferException _) {
       return null;
     }

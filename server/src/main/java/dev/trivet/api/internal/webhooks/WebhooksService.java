@@ -11,6 +11,8 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.webhooks.BucketEvent;
 import dev.trivet.proto.webhooks.BucketEventRules;
+import dev.trivet.proto.webhooks.ExportedWebhook;
+import dev.trivet.proto.webhooks.ExportedWebhooks;
 import dev.trivet.proto.webhooks.ListWebhooksRequest;
 import dev.trivet.proto.webhooks.ListWebhooksResponse;
 import dev.trivet.proto.webhooks.SetWebhookRequest;
@@ -21,6 +23,7 @@ import dev.trivet.proto.webhooks.WebhookName;
 import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import dev.trivet.proto.webhooks.WebhookSettings;
+import dev.trivet.proto.webhooks.WebhookTarget;
 import dev.trivet.proto.webhooks.WebhookType;
 import dev.trivet.proto.webhooks.WebhooksGrpc;
 import dev.trivet.replicate.CommandLog;
@@ -90,6 +93,45 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
           node.read(WebhookRows::active)
               .forEach(webhook -> response.addWebhooks(describe(webhook)));
           return response.build();
+        });
+  }
+
+  @Override
+  public void export(ListWebhooksRequest request, StreamObserver<ExportedWebhooks> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          Calls.awaitBarrier(log.readBarrier());
+          ExportedWebhooks.Builder response = ExportedWebhooks.newBuilder();
+          for (WebhookRecord webhook : node.read(WebhookRows::active)) {
+            // A restored bucket's rule can name a webhook that has no URL yet.
+            if (!webhook.getConfig().getEncryptedTarget().isEmpty()) {
+              response
+                  .addWebhooksBuilder()
+                  .setName(webhook.getName())
+                  .setConfig(webhook.getConfig());
+            }
+          }
+          return response.build();
+        });
+  }
+
+  @Override
+  public void setExported(ExportedWebhook request, StreamObserver<Webhook> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          WebhookTarget target = cipher.targetOf(request.getConfig());
+          if (target == null) {
+            throw ErrorCode.CHECK_FAILED.exception(
+                "the webhook's URL is encrypted under the secret file of its old cluster, and the nodes have another");
+          }
+          return set(
+              SetWebhookRequest.newBuilder()
+                  .setName(request.getName())
+                  .setTarget(target)
+                  .setSettings(request.getConfig().getSettings())
+                  .build());
         });
   }
 

@@ -108,7 +108,7 @@ public final class SwarmSurvey {
   }
 
   /** A stack that was deployed by hand may have any name. */
-  private static boolean isOwn(Service service) {
+  public static boolean isOwn(Service service) {
     return OWN_SERVICE.matcher(service.name()).matches()
         || (service.container().texts("Args").contains("serve")
             && service.container().list("Mounts").stream()

@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.webhooks.BucketEvent;
 import dev.trivet.proto.webhooks.BucketEventRules;
 import dev.trivet.proto.webhooks.EventRule;
+import dev.trivet.proto.webhooks.ExportedWebhook;
 import dev.trivet.proto.webhooks.ListWebhooksRequest;
 import dev.trivet.proto.webhooks.ListWebhooksResponse;
 import dev.trivet.proto.webhooks.SetWebhookRequest;
@@ -38,6 +39,16 @@ public final class WebhookCalls {
 
   public ListWebhooksResponse list() {
     return attempts.read(WebhooksGrpc.getListMethod(), ListWebhooksRequest.getDefaultInstance());
+  }
+
+  public List<ExportedWebhook> export() {
+    return attempts
+        .read(WebhooksGrpc.getExportMethod(), ListWebhooksRequest.getDefaultInstance())
+        .getWebhooksList();
+  }
+
+  public Webhook setExported(ExportedWebhook webhook) {
+    return attempts.writeIdempotent(WebhooksGrpc.getSetExportedMethod(), webhook);
   }
 
   public Webhook remove(String name) {
