@@ -23,8 +23,10 @@ import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.backup.RunUpdated;
 import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.snapshot.SnapshotEnd;
 import dev.trivet.proto.snapshot.SnapshotHead;
+import dev.trivet.proto.snapshot.SnapshotRows;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -57,6 +59,12 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
   volatile IntPredicate exists = _ -> true;
   volatile boolean isCompressible;
   volatile int featureLevel = 7;
+
+  /** The offsets at which the rows' slices end in each extent; none for no such rows. */
+  volatile List<Integer> sliceEnds = List.of();
+
+  /** Part of the extents' ids, so a new one is like a move of all data by the cleaner. */
+  volatile int generation;
 
   /** The extents that a restore is asked for. */
   volatile IntPredicate isMissing = _ -> true;
@@ -107,7 +115,11 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
 
   ExtentSize extent(int number) {
     byte[] id =
-        ByteBuffer.allocate(16).putLong(number * 0x9E3779B97F4A7C15L).putLong(number).array();
+        ByteBuffer.allocate(16)
+            .putLong(number * 0x9E3779B97F4A7C15L)
+            .putInt(generation)
+            .putInt(number)
+            .array();
     return ExtentSize.newBuilder().setId(ByteString.copyFrom(id)).setSizeBytes(extentBytes).build();
   }
 
@@ -137,14 +149,29 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
     for (int first = 0; first < count; first += step) {
       RowChunk.Builder rows = RowChunk.newBuilder();
       rows.addTablesBuilder().setTable("rows from " + first);
-      ExportedChunk.Builder chunk = ExportedChunk.newBuilder().setRows(rows.build().toByteString());
+      ExportedChunk.Builder chunk = ExportedChunk.newBuilder();
       IntStream.range(first, Math.min(count, first + step))
           .filter(exists)
           .mapToObj(this::extent)
           .forEach(chunk::addExtents);
-      to.onNext(BackupPart.newBuilder().setChunk(chunk).build());
+      if (!sliceEnds.isEmpty()) {
+        SnapshotRows.Builder slices = rows.addTablesBuilder().setTable("slice");
+        chunk.getExtentsList().forEach(extent -> addSlices(extent, slices));
+      }
+      to.onNext(
+          BackupPart.newBuilder().setChunk(chunk.setRows(rows.build().toByteString())).build());
     }
     reply(to, BackupPart.newBuilder().setEnd(SnapshotEnd.getDefaultInstance()).build());
+  }
+
+  private void addSlices(ExtentSize extent, SnapshotRows.Builder table) {
+    int offset = 0;
+    for (int end : sliceEnds) {
+      Slice.Builder slice = Slice.newBuilder().setLength(end - offset);
+      slice.getExtentBuilder().setExtentId(extent.getId()).setOffset(offset);
+      table.addRowsBuilder().setKey(extent.getId()).setValue(slice.build().toByteString());
+      offset = end;
+    }
   }
 
   @Override

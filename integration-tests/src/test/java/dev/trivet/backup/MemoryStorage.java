@@ -25,6 +25,9 @@ final class MemoryStorage implements Storage {
   /** Files below "data" that are listed but not stored. */
   volatile Supplier<Stream<Entry>> listedData = Stream::empty;
 
+  /** The time that the summaries of backups are listed with. That of other files is 0. */
+  volatile long backupMillis;
+
   private final Set<String> unsynced = ConcurrentHashMap.newKeySet();
 
   List<String> names(String prefix) {
@@ -78,7 +81,8 @@ final class MemoryStorage implements Storage {
     files.forEach(
         (name, file) -> {
           if (name.startsWith(directory + "/")) {
-            visitor.accept(new Entry(name, file.length, 0));
+            visitor.accept(
+                new Entry(name, file.length, directory.equals("backups") ? backupMillis : 0));
           }
         });
   }

@@ -23,6 +23,7 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.VerifyReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Packs, compression, the split index and format 1, through whole backups and restores. */
+/**
+ * Packs, compression, the split index, fragments and older formats, through whole backups and
+ * restores.
+ */
 @Tag("system")
 final class RepositoryFormatTest {
   private static final Retention LAST_ONE = new Retention(1, 0, 0, 0, 0);
@@ -96,8 +100,10 @@ final class RepositoryFormatTest {
     assertThat(restore(backup)).isEqualTo(3);
   }
 
-  @Test
-  void aPruneThatLosesPowerAtAnyChangeLosesNothingAndTheNextOneFinishes() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPruneThatLosesPowerAtAnyChangeLosesNothingAndTheNextOneFinishes(boolean hasFragments) {
+    useFragmentsIf(hasFragments);
     BackupSummary last = backUpAllAndThenHalf();
     Map<String, byte[]> before = Map.copyOf(storage.files);
     AtomicInteger left = new AtomicInteger(-1);
@@ -124,8 +130,10 @@ final class RepositoryFormatTest {
     assertThat(restore(last)).isEqualTo(60);
   }
 
-  @Test
-  void aReaderFindsWhatAPruneHasMoved() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReaderFindsWhatAPruneHasMoved(boolean hasFragments) {
+    useFragmentsIf(hasFragments);
     var _ = backUpAllAndThenHalf();
     List<String> packs = storage.names("packs/");
     try (ContentReader reader = repository().reader()) {
@@ -150,8 +158,10 @@ final class RepositoryFormatTest {
     assertThat(restore(last)).isEqualTo(60);
   }
 
-  @Test
-  void deletingDamageKeepsTheRestOfAPackAndTheNextBackupHealsAll() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletingDamageKeepsTheRestOfAPackAndTheNextBackupHealsAll(boolean hasFragments) {
+    useFragmentsIf(hasFragments);
     BackupSummary first = backUp();
     storage.file(storage.names("packs/").getFirst())[50_000] ^= 1;
 
@@ -181,8 +191,10 @@ final class RepositoryFormatTest {
     assertThat(storage.bytes("packs/")).isLessThan(13_000_000);
   }
 
-  @Test
-  void theNextBackupReusesThePacksOfAnInterruptedOne() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNextBackupReusesThePacksOfAnInterruptedOne(boolean hasFragments) {
+    useFragmentsIf(hasFragments);
     failAt("put index/");
     assertThatThrownBy(this::backUp).isInstanceOf(TrivetException.class);
     storage.beforeChange = _ -> {};
@@ -290,6 +302,105 @@ final class RepositoryFormatTest {
 
     assertThat(files.stream().mapToLong(file -> repository.read(file).length).sum())
         .isEqualTo(backup.getSizeBytes());
+  }
+
+  /** The larger extents have fragments in files of their own, and one that spans two pieces. */
+  @ParameterizedTest
+  @ValueSource(ints = {100_000, 5 << 20})
+  void movedDataIsNotSavedAgainAndOutlastsTheBackupThatSavedIt(int extentBytes) {
+    options = progress.options(extentBytes > 100_000 ? null : "the key of this test");
+    useFragmentsIf(true);
+    node.count = 3;
+    node.extentBytes = extentBytes;
+    node.sliceEnds = List.of(10, 5_000, 5_500, extentBytes / 2, extentBytes - 7);
+    var _ = backUp();
+
+    node.generation = 1;
+    BackupSummary moved = backUp();
+    var _ = prune();
+
+    assertThat(moved.getSentBytes()).isLessThan(3_000);
+    assertThat(restore(moved)).isEqualTo(3);
+    assertIntact();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"recipes/", "packs/"})
+  void theNextBackupReplacesALostFileOfFragments(String directory) {
+    useFragmentsIf(true);
+    BackupSummary first = backUp();
+    storage.delete(storage.names(directory).getFirst());
+
+    assertThat(verify(Verifier.Mode.QUICK).getBadFiles()).isPositive();
+    assertThatThrownBy(() -> restore(first)).hasMessageContaining("nothing was restored");
+    var _ = backUp();
+
+    assertIntact();
+    assertThat(restore(first)).isEqualTo(120);
+  }
+
+  @Test
+  void nothingIsPrunedWhileNeededRecipesCannotBeRead() {
+    useFragmentsIf(true);
+    var _ = backUp();
+    String recipes = storage.names("recipes/").getFirst();
+    truncate(recipes);
+    List<String> before = storage.names("");
+
+    assertThatThrownBy(this::prune).hasMessageContainingAll("nothing was pruned", recipes);
+    assertThat(storage.names("")).isEqualTo(before);
+    BackupSummary healed = backUp();
+    var _ = prune();
+
+    assertThat(healed.getSentBytes()).isLessThan(50_000);
+    assertThat(storage.names("recipes/")).hasSize(1).doesNotContain(recipes);
+    assertThat(restore(healed)).isEqualTo(120);
+  }
+
+  @Test
+  void aRepositoryGetsFormatThreeOnlyOnceItsClusterCannotGoBack() {
+    useFragmentsIf(true);
+    node.featureLevel = 7;
+    BackupSummary old = backUp();
+    assertThat(storage.file("config")[7]).isEqualTo((byte) 2);
+    assertThat(storage.names("recipes/")).isEmpty();
+
+    node.featureLevel = 8;
+    node.count = 121;
+    BackupSummary upgraded = backUp();
+
+    assertThat(node.reads).hasValue(121);
+    assertThat(storage.names("recipes/")).hasSize(1);
+    assertThat(List.of("config", "backups/" + upgraded.getId()))
+        .allMatch(name -> storage.file(name)[7] == 3);
+    assertThat(restore(old)).isEqualTo(120);
+    assertThat(restore(upgraded)).isEqualTo(121);
+  }
+
+  @Test
+  void aLittleUnusedDataLeavesItsPackAfterThirtyDays() {
+    useFragmentsIf(true);
+    var _ = backUp();
+    node.exists = number -> number != 60;
+    BackupSummary last = backUp();
+    List<String> packs = storage.names("packs/");
+
+    storage.backupMillis = Duration.ofDays(29).toMillis();
+    var _ = prune();
+    assertThat(storage.names("packs/")).isEqualTo(packs);
+    storage.backupMillis = Duration.ofDays(31).toMillis();
+    var _ = prune();
+
+    assertThat(storage.bytes("packs/")).isLessThan(119 * 101_000);
+    assertThat(storage.names("packs/")).containsAnyElementsOf(packs);
+    assertThat(restore(last)).isEqualTo(119);
+  }
+
+  private void useFragmentsIf(boolean isWanted) {
+    if (isWanted) {
+      node.featureLevel = 8;
+      node.sliceEnds = List.of(100, 40_000, 99_990);
+    }
   }
 
   private BackupSummary backUpAllAndThenHalf() {

@@ -41,6 +41,9 @@ public final class Store implements AutoCloseable {
 
   private volatile OpenTables open;
 
+  /** The changes of the open tables. */
+  private volatile ChangeTracker changes = new ChangeTracker();
+
   private volatile @Nullable UnaryOperator<Rows> overlay;
 
   /** The cache for the currently open tables. Confined to the apply thread. */
@@ -132,6 +135,8 @@ public final class Store implements AutoCloseable {
    */
   private long write(Batch batch, @Nullable LogPosition position) {
     OpenTables target = open;
+    ChangeTracker tracker = changes;
+    long nextIndex = applied.index() + 1;
     RowHash.Sum sum = new RowHash.Sum(writtenHash);
     try (OpenTables.Writes writes = target.begin();
         RowCounts.Update counts = missing.begin(this::isMissing)) {
@@ -150,6 +155,7 @@ public final class Store implements AutoCloseable {
               if (table == Table.MISSING) {
                 counts.note(key, now != null);
               }
+              tracker.note(table, key, nextIndex);
               recent.committed(table, key, now);
             });
       }
@@ -253,6 +259,12 @@ public final class Store implements AutoCloseable {
   /** Whether a view that was opened for a long scan should be closed now. Thread-safe. */
   public boolean isWaitingForViews() {
     return views.hasWaiters();
+  }
+
+  /** Call it while a view is open: the result then belongs to that view's tables. */
+  @Internal
+  public ChangeTracker changes() {
+    return changes;
   }
 
   /** Position of the entry that a view shows. */
@@ -417,6 +429,7 @@ public final class Store implements AutoCloseable {
 
   private void use(OpenTables tables) {
     open = tables;
+    changes = new ChangeTracker();
     recent = new RowCache(tables.newest(), options.rowCacheBytes());
   }
 

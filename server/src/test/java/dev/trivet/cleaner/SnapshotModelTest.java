@@ -81,6 +81,7 @@ final class SnapshotModelTest {
             "destroyed while in use",
             "backup of an unfinished clone",
             "backup during a rollback",
+            "a backup takes over a range",
             "mount during a rollback",
             "moved a saved slice",
             "deleted a snapshot during the backfill",
@@ -148,6 +149,7 @@ final class SnapshotModelTest {
 
     private final MemoryStandby standby;
     private Cleaner cleaner;
+    private MemoryBackup lastBackup;
     private int lastNumber = 100;
 
     Program(long seed, Set<String> situations) {
@@ -157,6 +159,7 @@ final class SnapshotModelTest {
       this.sweepRows = 4 << (seed % 5);
       this.node = new TestVolume(seed % 2 == 0 ? FeatureLevel.HIGHEST : FeatureLevel.LAYOUT);
       this.cleaner = node.cleaner(CleanerPolicy.EAGER);
+      this.lastBackup = node.read(MemoryBackup::new);
     }
 
     void run() {
@@ -170,6 +173,9 @@ final class SnapshotModelTest {
         step(pick(volumes));
         if (i % 10 == 0) {
           compare();
+        }
+        if (i % 4 == 0) {
+          backUp();
         }
         if (i % 70 == 69) {
           var _ = node.read(standby::followOrAbandon);
@@ -222,10 +228,18 @@ final class SnapshotModelTest {
       }
     }
 
+    private void backUp() {
+      lastBackup = node.backUpAfter(lastBackup);
+      note("a backup takes over a range", lastBackup.reusedRanges() > 0);
+      assertThat(lastBackup.rows())
+          .isEqualTo(node.read(rows -> new MemoryBackup(rows, Map.of())).rows());
+    }
+
     private void replaceWithRestoredCopy(Volume volume) {
       note("backup of an unfinished clone", isUnfinishedClone(volume));
       note("backup during a rollback", isRollingBack(volume));
-      MemoryBackup backup = node.read(rows -> new MemoryBackup(rows, Map.of()));
+      backUp();
+      MemoryBackup backup = lastBackup;
       Volume copy = new Volume("v" + ++lastNumber, volume.tree.copy());
       copy.snapshots.putAll(volume.snapshots);
       Command begin = backup.begin(Section.Kind.VOLUME, volume.name, copy.name);

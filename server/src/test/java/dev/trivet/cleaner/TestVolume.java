@@ -13,6 +13,7 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.ReserveInodes;
 import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Unlink;
@@ -28,6 +29,7 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
+import dev.trivet.state.MemoryBackup;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
@@ -263,6 +265,17 @@ final class TestVolume {
       }
     }
     return ByteString.copyFrom(bytes);
+  }
+
+  /** Takes over what it can from an earlier backup. */
+  MemoryBackup backUpAfter(MemoryBackup earlier) {
+    return read(rows -> new MemoryBackup(rows, store.changes(), earlier));
+  }
+
+  /** Makes the next files' inode numbers this much higher. */
+  void skipInodes(int count) {
+    var _ =
+        mutate(Operation.newBuilder().setReserveInodes(ReserveInodes.newBuilder().setCount(count)));
   }
 
   <T> T read(Function<Rows, T> query) {

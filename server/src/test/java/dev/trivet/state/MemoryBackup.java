@@ -16,13 +16,23 @@ import dev.trivet.proto.backup.RestorePlan;
 import dev.trivet.proto.backup.RestoreStep;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.backup.internal.ChangeMark;
+import dev.trivet.proto.backup.internal.RangeStep;
+import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.snapshot.SnapshotHead;
+import dev.trivet.proto.snapshot.SnapshotRow;
+import dev.trivet.proto.snapshot.SnapshotRows;
+import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.RestoredIds;
+import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.backup.content.BackupExport;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.store.ChangeTracker;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +43,12 @@ import java.util.function.UnaryOperator;
 public final class MemoryBackup {
   private final List<BackupPart> parts = new ArrayList<>();
 
+  /** By a range's id. */
+  private final Map<ByteString, List<BackupPart>> ranges = new HashMap<>();
+
+  private ChangeMark mark = ChangeMark.getDefaultInstance();
+  private int reusedRanges;
+
   public MemoryBackup(Rows rows) {
     BackupExport.read(rows, SnapshotHead.newBuilder().setId(1).build(), parts::add);
   }
@@ -41,6 +57,68 @@ public final class MemoryBackup {
   public MemoryBackup(Rows rows, Map<ExtentId, ByteRanges> lost) {
     BackupExport.readWithExcerpts(
         rows, SnapshotHead.newBuilder().setId(1).build(), lost, parts::add);
+  }
+
+  /** A backup that takes over the unchanged ranges of an earlier one, however small they are. */
+  public MemoryBackup(Rows rows, ChangeTracker changes, MemoryBackup earlier) {
+    List<BackupPart> received = new ArrayList<>();
+    BackupExport.readChanges(
+        rows,
+        SnapshotHead.newBuilder().setId(1).build(),
+        new RowRanges(changes, earlier.mark, earlier.ranges.keySet(), 1),
+        received::add);
+    int begin = 0;
+    for (BackupPart part : received) {
+      ByteString id = part.getRange().getId();
+      if (part.hasMark()) {
+        mark = part.getMark();
+      } else if (!part.hasRange()) {
+        parts.add(part);
+      } else if (part.getRange().getKind() == RangeStep.Kind.BEGIN) {
+        begin = parts.size();
+      } else if (part.getRange().getKind() == RangeStep.Kind.UNCHANGED) {
+        reusedRanges++;
+        ranges.put(id, requireNonNull(earlier.ranges.get(id)));
+        parts.addAll(ranges.get(id));
+      } else if (!id.isEmpty()) {
+        // An excerpt is announced only for the first range that needs it.
+        List<BackupPart> range = new ArrayList<>(parts.subList(begin, parts.size()));
+        parts.subList(0, begin).stream()
+            .filter(BackupPart::hasExcerpt)
+            .distinct()
+            .forEach(range::add);
+        ranges.put(id, range);
+      }
+    }
+  }
+
+  public int reusedRanges() {
+    return reusedRanges;
+  }
+
+  /** All rows in order. Those of slices lack their place in an extent or excerpt. */
+  public List<Map.Entry<String, SnapshotRow>> rows() {
+    List<Map.Entry<String, SnapshotRow>> rows = new ArrayList<>();
+    for (ExportedChunk chunk : chunks()) {
+      for (SnapshotRows table :
+          RestoredIds.parse(RowChunk.parser(), chunk.getRows()).getTablesList()) {
+        table
+            .getRowsList()
+            .forEach(
+                row -> rows.add(Map.entry(table.getTable(), withoutPlace(table.getTable(), row))));
+      }
+    }
+    return rows;
+  }
+
+  private static SnapshotRow withoutPlace(String table, SnapshotRow row) {
+    byte[] key = ByteString.copyFrom(new byte[Long.BYTES]).concat(row.getKey()).toByteArray();
+    if (!BackupScope.VOLUME.has(table)
+        || !SavedRows.isSlice(BackupScope.VOLUME.table(table), key)) {
+      return row;
+    }
+    Slice slice = RestoredIds.parse(Slice.parser(), row.getValue());
+    return row.toBuilder().setValue(slice.toBuilder().clearExtent().build().toByteString()).build();
   }
 
   /** The bytes of an extent or excerpt that this backup lists, given the cluster's extents. */

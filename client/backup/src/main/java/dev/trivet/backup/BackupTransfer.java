@@ -5,8 +5,11 @@ import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.ContentWriter;
+import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.internal.transfer.BackupCalls;
 import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.internal.transfer.EarlierRanges;
+import dev.trivet.backup.internal.transfer.SliceBounds;
 import dev.trivet.backup.internal.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;
@@ -18,6 +21,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.Internal;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupSummary;
@@ -27,28 +31,27 @@ import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.ReadExtentRequest;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.backup.internal.ChangeMark;
+import dev.trivet.proto.backup.internal.RangeStep;
 import dev.trivet.proto.internal.definitions.Definitions;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one backup. It sends only the files that the repository lacks, so it is incremental, and it
- * continues where a killed backup stopped. Files and blobs that the cluster has lost are left out,
- * and the backup is then marked as incomplete.
+ * Makes one backup. It sends only the files that the repository lacks, and takes over the ranges of
+ * rows that have not changed since the last backup. It continues where a killed backup stopped.
+ * Files and blobs that the cluster has lost are left out, and the backup is then marked as
+ * incomplete.
  */
 public final class BackupTransfer {
-  /**
-   * Below this feature level a cluster can go back to a version that needs a repository of format
-   * 1.
-   */
-  private static final int FORMAT_2_LEVEL = 7;
-
   /** This many chunks or parts of the index wait in memory to be sent together. */
   private static final int BATCH_FILES = 12;
 
@@ -74,16 +77,25 @@ public final class BackupTransfer {
   private final ContentWriter writer;
   private final ExtentSources sources;
   private final ClusterDamage damage;
+  private final EarlierRanges earlier;
+  private final SliceBounds bounds = new SliceBounds();
   private final BackupIndex.Builder root = BackupIndex.newBuilder();
   private final IndexDraft draft = new IndexDraft();
   private final Spool spool = new Spool();
-  private final Map<MetadataFile, byte[]> batch = new HashMap<>();
+  private final List<Runnable> batch = new ArrayList<>();
 
   /** Of the spooled chunks and the pieces that the repository lacks. */
   private long unsentBytes;
 
+  private ChangeMark mark = ChangeMark.getDefaultInstance();
+
   private BackupTransfer(
-      BackupCalls calls, Repository repository, ContentWriter writer, ClusterDamage damage) {
+      BackupCalls calls,
+      Repository repository,
+      ContentWriter writer,
+      ClusterDamage damage,
+      EarlierRanges earlier) {
+    this.earlier = earlier;
     this.calls = calls;
     this.sources = new ExtentSources(calls);
     this.damage = damage;
@@ -114,15 +126,16 @@ public final class BackupTransfer {
       boolean isOffsite,
       Function<Repository, Definitions> definitions) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
-    int featureLevel = client.cluster().status().getFeatureLevel();
+    ClusterStatusResponse cluster = client.cluster().status();
     BackupCalls calls = new BackupCalls(client);
     return BackupRun.around(
         calls,
         options.progress(),
         () -> {
-          Repository repository = Repository.openOrCreate(storage, options);
+          Repository repository =
+              Repository.openOrCreateFor(storage, options, cluster.getFeatureLevel());
           BackupSummary backup =
-              transfer(calls, repository, featureLevel, definitions.apply(repository));
+              transfer(calls, repository, cluster, definitions.apply(repository));
           new HistoryReport(client, repository)
               .added(backup, options.passphrase() != null, isOffsite);
           return backup;
@@ -130,18 +143,26 @@ public final class BackupTransfer {
   }
 
   private static BackupSummary transfer(
-      BackupCalls calls, Repository repository, int featureLevel, Definitions definitions) {
+      BackupCalls calls,
+      Repository repository,
+      ClusterStatusResponse cluster,
+      Definitions definitions) {
     try (RepositoryLock lock = repository.lockShared()) {
-      if (featureLevel >= FORMAT_2_LEVEL) {
-        repository.upgrade();
-      }
+      repository.upgradeFor(cluster.getFeatureLevel());
+      EarlierRanges earlier = EarlierRanges.of(repository, cluster.getClusterId());
       ClusterDamage damage = new ClusterDamage(calls);
       long sentBytes = 0;
       for (int attempt = 1; ; attempt++) {
         try (ContentWriter writer = repository.writer(lock)) {
-          BackupTransfer transfer =
-              BackupCalls.retrying(
-                  () -> new BackupTransfer(calls, repository, writer, damage).readRows());
+          BackupTransfer transfer = null;
+          while (transfer == null) {
+            transfer =
+                BackupCalls.retrying(
+                        () ->
+                            new BackupTransfer(calls, repository, writer, damage, earlier)
+                                .readRows())
+                    .withReusedRanges();
+          }
           try {
             transfer.sendContent();
             if (attempt == MAX_ATTEMPTS || !damage.locate()) {
@@ -160,12 +181,17 @@ public final class BackupTransfer {
     draft.close();
     spool.close();
     sources.close();
+    bounds.close();
   }
 
   /** After a failure this object is released, because another attempt reads another instant. */
   private BackupTransfer readRows() {
     try {
-      calls.readRows(repository.isEncrypted(), damage.ranges(), this::accept);
+      calls.readRows(
+          repository.isEncrypted(),
+          damage.ranges(),
+          writer.splitsIndex() ? earlier : null,
+          this::accept);
       if (!root.hasEnd()) {
         throw ErrorCode.INTERNAL.exception("a node's stream of rows ended early");
       }
@@ -177,17 +203,79 @@ public final class BackupTransfer {
     }
   }
 
+  /**
+   * Takes over the parts of the ranges that the node has left out. If the repository lacks anything
+   * of one, that range is not offered again, and this object is released and null is returned.
+   */
+  private @Nullable BackupTransfer withReusedRanges() {
+    AtomicBoolean isComplete = new AtomicBoolean(true);
+    try {
+      Workers.forEach(
+          draft.reusedParts(),
+          place -> {
+            SectionIndex part = completePart(place.file());
+            if (part == null) {
+              earlier.forget(place.range());
+              isComplete.set(false);
+            } else {
+              draft.fill(place, part);
+            }
+          });
+    } catch (RuntimeException e) {
+      release();
+      throw e;
+    }
+    if (!isComplete.get()) {
+      release();
+    }
+    return isComplete.get() ? this : null;
+  }
+
+  /** Null unless the repository has the part and all that it lists. */
+  private @Nullable SectionIndex completePart(MetadataFile file) {
+    SectionIndex part;
+    try {
+      part = SavedSection.parsePart(writer.read(file));
+    } catch (TrivetException _) {
+      return null;
+    }
+    boolean isComplete =
+        part.getLostExtentsCount() == 0
+            && part.getChunksList().stream().allMatch(writer::has)
+            && part.getExtentsList().stream().allMatch(this::isStored);
+    return isComplete ? part : null;
+  }
+
+  private boolean isStored(ExtentSize extent) {
+    return IntStream.range(0, (int) Math.ceilDiv(extent.getSizeBytes(), StoredFile.PIECE_BYTES))
+        .allMatch(piece -> writer.has(extent, piece));
+  }
+
   private void accept(BackupPart part) {
     switch (part.getKindCase()) {
       case HEAD -> root.setHead(part.getHead());
       case SECTION -> draft.begin(part.getSection());
       case CHUNK -> addChunk(part.getChunk());
       case EXCERPT -> sources.add(part.getExcerpt());
+      case MARK -> mark = part.getMark();
+      case RANGE -> addStep(part.getRange());
       case END -> root.setEnd(part.getEnd());
-      case KIND_NOT_SET ->
-          throw ErrorCode.UNIMPLEMENTED.exception(
-              "the cluster is newer than this command: back it up with its own version");
+      case KIND_NOT_SET -> throw newerCluster();
     }
+  }
+
+  private void addStep(RangeStep step) {
+    switch (step.getKind()) {
+      case BEGIN -> draft.beginScope();
+      case END -> draft.endRange(step.getId());
+      case UNCHANGED -> draft.reuseRange(step.getId(), earlier.partsOf(step.getId()));
+      case KIND_UNSPECIFIED, UNRECOGNIZED -> throw newerCluster();
+    }
+  }
+
+  private static TrivetException newerCluster() {
+    return ErrorCode.UNIMPLEMENTED.exception(
+        "the cluster is newer than this command: back it up with its own version");
   }
 
   private void addChunk(ExportedChunk exported) {
@@ -197,9 +285,10 @@ public final class BackupTransfer {
       if (spool.offer(chunk, rows)) {
         unsentBytes += rows.length;
       } else {
-        queue(chunk, rows);
+        queue(() -> writeChunk(chunk, rows), rows);
       }
     }
+    Set<ByteString> unsent = new HashSet<>();
     for (ExtentSize extent : exported.getExtentsList()) {
       if (draft.add(extent)) {
         List<Piece> missing =
@@ -209,9 +298,13 @@ public final class BackupTransfer {
           draft.markLost(extent);
         } else if (!missing.isEmpty()) {
           draft.markUnsent(extent);
+          unsent.add(extent.getId());
           unsentBytes += missing.stream().mapToLong(Piece::sizeBytes).sum();
         }
       }
+    }
+    if (writer.sharesFragments() && exported.getExtentsCount() > 0) {
+      bounds.add(rows, unsent);
     }
     if (!writer.splitsIndex() && draft.listBytes() > Storage.MAX_FILE_BYTES) {
       throw ErrorCode.REPOSITORY_UNUSABLE.exception(
@@ -232,21 +325,24 @@ public final class BackupTransfer {
     return missing;
   }
 
-  private void queue(MetadataFile file, byte[] payload) {
-    batch.put(file, payload);
+  private void writeChunk(MetadataFile chunk, byte[] rows) {
+    writer.write(chunk, rows, SliceBounds.inChunk(rows));
+  }
+
+  private void queue(Runnable write, byte[] payload) {
+    batch.add(
+        () -> {
+          repository.progress().expect(payload.length);
+          write.run();
+          repository.progress().advance(payload.length);
+        });
     if (batch.size() == BATCH_FILES) {
       sendBatch();
     }
   }
 
   private void sendBatch() {
-    Workers.forEach(
-        batch.entrySet(),
-        file -> {
-          repository.progress().expect(file.getValue().length);
-          writer.write(file.getKey(), file.getValue());
-          repository.progress().advance(file.getValue().length);
-        });
+    Workers.forEach(batch, Runnable::run);
     batch.clear();
   }
 
@@ -257,7 +353,7 @@ public final class BackupTransfer {
         spool.payloads(),
         chunk -> {
           byte[] rows = chunk.toByteArray();
-          writer.write(repository.describe(rows), rows);
+          writeChunk(repository.describe(rows), rows);
           repository.progress().advance(rows.length);
         });
     Iterable<Piece> pieces =
@@ -300,7 +396,8 @@ public final class BackupTransfer {
       boolean isReceived = i < received.size() && received.get(i).size() == piece.sizeBytes();
       byte[] payload = isReceived ? received.get(i).toByteArray() : read(piece);
       if (payload != null) {
-        writer.write(piece.of().extent(), piece.number(), payload);
+        ExtentSize extent = piece.of().extent();
+        writer.write(extent, piece.number(), payload, bounds.inPiece(extent, piece.number()));
       }
       repository.progress().advance(piece.sizeBytes());
     }
@@ -355,8 +452,11 @@ public final class BackupTransfer {
         MetadataFile file = repository.describe(payload);
         root.getSectionsBuilder(section).addParts(file);
         if (!writer.has(file)) {
-          queue(file, payload);
+          queue(() -> writer.write(file, payload), payload);
         }
+      }
+      if (!draft.rangesOf(section).isEmpty()) {
+        root.getSectionsBuilder(section).addAllRanges(draft.rangesOf(section)).setMark(mark);
       }
     }
     sendBatch();

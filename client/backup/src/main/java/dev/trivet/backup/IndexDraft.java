@@ -15,6 +15,7 @@ import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.backup.internal.SavedRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,8 +27,10 @@ import java.util.stream.LongStream;
 
 /**
  * The index of a backup in progress, in temporary files. A part ends after an entry that is chosen
- * by its hash, so backups share the parts in which nothing has changed. Only {@link #markLost} is
- * thread-safe.
+ * by its hash, so backups share the parts in which nothing has changed. Only {@link #markLost} and
+ * {@link #fill} are thread-safe.
+ *
+ * <p>Invariant: the parts of a range list all of its chunks and extents, and no others.
  */
 final class IndexDraft implements AutoCloseable {
   private static final int AVERAGE_PART_ENTRIES = 2048;
@@ -38,7 +41,15 @@ final class IndexDraft implements AutoCloseable {
   /** An extent, and one of the sections that use it. */
   record UsedExtent(ExtentSize extent, Section section) {}
 
+  /** A part of an earlier backup, whose place in this one is still empty. */
+  record ReusedPart(ByteString range, MetadataFile file, int number) {}
+
   private final List<Section> sections = new ArrayList<>();
+
+  /** Those of each section. */
+  private final List<List<SavedRange>> ranges = new ArrayList<>();
+
+  private final List<ReusedPart> reused = new ArrayList<>();
 
   /** The number of each section's first part. */
   private final List<Integer> firstParts = new ArrayList<>();
@@ -46,7 +57,7 @@ final class IndexDraft implements AutoCloseable {
   /** By number, without the lost extents. */
   private final DiskMap parts = new DiskMap();
 
-  /** By id: the number of the last section that lists it. */
+  /** By id: the last scope that lists it. */
   private final DiskMap extents = new DiskMap();
 
   private final ScratchFile unsent = new ScratchFile();
@@ -56,10 +67,71 @@ final class IndexDraft implements AutoCloseable {
   private final AtomicLong contentBytes = new AtomicLong();
   private long listBytes;
 
+  /** Counts sections, ranges and what lies between them. Each lists an extent once. */
+  private long scope;
+
+  /** The number of the current scope's first part. */
+  private int firstOfScope;
+
   void begin(Section section) {
-    endPart();
+    beginScope();
     sections.add(section);
+    ranges.add(new ArrayList<>());
     firstParts.add((int) parts.size());
+  }
+
+  /** Must be called before the first chunk of a range. */
+  void beginScope() {
+    endPart();
+    scope++;
+    firstOfScope = (int) parts.size();
+  }
+
+  /**
+   * @param id empty if no later backup may take the range over
+   */
+  void endRange(ByteString id) {
+    endPart();
+    if (!id.isEmpty()) {
+      ranges
+          .getLast()
+          .add(
+              SavedRange.newBuilder()
+                  .setId(id)
+                  .setFirstPart(firstOfScope - firstParts.getLast())
+                  .setParts((int) parts.size() - firstOfScope)
+                  .build());
+    }
+    beginScope();
+  }
+
+  /** Adds a range of an earlier backup. Each of its parts must be {@linkplain #fill filled}. */
+  void reuseRange(ByteString id, List<MetadataFile> files) {
+    beginScope();
+    for (MetadataFile file : files) {
+      reused.add(new ReusedPart(id, file, (int) parts.size()));
+      parts.put(DiskMap.bytes(parts.size()), ByteString.EMPTY);
+    }
+    endRange(id);
+  }
+
+  List<ReusedPart> reusedParts() {
+    return Collections.unmodifiableList(reused);
+  }
+
+  /** Call it only after the last chunk was added. */
+  void fill(ReusedPart place, SectionIndex part) {
+    parts.put(DiskMap.bytes(place.number()), part.toByteString());
+    for (MetadataFile chunk : part.getChunksList()) {
+      contentBytes.addAndGet(chunks.add(chunk.getHash()) ? chunk.getSizeBytes() : 0);
+    }
+    for (ExtentSize extent : part.getExtentsList()) {
+      contentBytes.addAndGet(extents.add(extent.getId()) ? extent.getSizeBytes() : 0);
+    }
+  }
+
+  List<SavedRange> rangesOf(int section) {
+    return Collections.unmodifiableList(ranges.get(section));
   }
 
   /** Returns whether the chunk is new to this backup. */
@@ -73,7 +145,7 @@ final class IndexDraft implements AutoCloseable {
 
   /** Returns whether the extent is new to this backup. */
   boolean add(ExtentSize extent) {
-    ByteString use = DiskMap.bytes(sections.size() - 1L);
+    ByteString use = DiskMap.bytes(scope);
     ByteString earlier = extents.update(extent.getId(), _ -> use);
     if (!use.equals(earlier)) {
       openPart.addExtents(extent);
@@ -160,8 +232,11 @@ final class IndexDraft implements AutoCloseable {
   }
 
   private SectionIndex part(int number) {
-    SectionIndex part =
-        SavedSection.parsePart(requireNonNull(parts.get(DiskMap.bytes(number))).toByteArray());
+    ByteString payload = requireNonNull(parts.get(DiskMap.bytes(number)));
+    if (payload.isEmpty()) {
+      throw new IllegalStateException("part " + number + " was never filled");
+    }
+    SectionIndex part = SavedSection.parsePart(payload.toByteArray());
     return part.toBuilder()
         .addAllLostExtents(
             part.getExtentsList().stream().map(ExtentSize::getId).filter(lost::contains).toList())

@@ -34,9 +34,11 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.backup.BackupHistory;
 import dev.trivet.state.backup.RestoreJobs;
+import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.backup.content.BackupExport;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -44,12 +46,14 @@ import dev.trivet.store.Table;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /** Trivet's service Backups. Methods block. */
 public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   private static final int MAX_IDS = 4096;
+  private static final int MAX_RANGES = 65_536;
 
   private final CommandLog log;
   private final Store store;
@@ -138,13 +142,31 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
           new JournalBarrier(log, store)
               .readClosed(
                   view -> {
-                    if (request.getWithExcerpts()) {
+                    // A standby's views may show rows that its store does not have yet.
+                    if (request.getWithRanges()
+                        && request.getWithExcerpts()
+                        && lost.isEmpty()
+                        && !StandbyState.isActive(view)) {
+                      BackupExport.readChanges(view, head, rowRanges(request), target);
+                    } else if (request.getWithExcerpts()) {
                       BackupExport.readWithExcerpts(view, head, lost, target);
                     } else {
                       BackupExport.read(view, head, target);
                     }
                   });
         });
+  }
+
+  /** Needs an open view. */
+  private RowRanges rowRanges(ReadRowsRequest request) {
+    if (request.getKnownRangesCount() > MAX_RANGES) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("name at most 65,536 known ranges");
+    }
+    return new RowRanges(
+        store.changes(),
+        request.getSince(),
+        new HashSet<>(request.getKnownRangesList()),
+        RowRanges.MIN_ROWS);
   }
 
   private static Map<ExtentId, ByteRanges> lostRanges(ReadRowsRequest request) {

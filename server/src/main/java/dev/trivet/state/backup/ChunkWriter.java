@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.RowChunk;
+import dev.trivet.proto.backup.internal.RangeStep;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
@@ -14,8 +15,10 @@ import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts the rows of one section into chunks. Whether a chunk ends after a row depends on that row's
@@ -33,6 +36,8 @@ public final class ChunkWriter {
   private final Consumer<ExportedChunk> target;
   private final RowChunk.Builder chunk = RowChunk.newBuilder();
   private final Excerpts excerpts;
+  private final @Nullable RowRanges ranges;
+  private final Consumer<RangeStep> steps;
 
   /** With their sizes. */
   private final Map<ExtentId, Long> extents = new TreeMap<>();
@@ -40,14 +45,52 @@ public final class ChunkWriter {
   private long bytes;
 
   public ChunkWriter(Rows rows, Consumer<ExportedChunk> target) {
-    this(rows, Excerpts.NONE, target);
+    this(rows, Excerpts.NONE, null, target, _ -> {});
   }
 
+  /**
+   * @param steps receives the bounds of ranges, in order with the chunks
+   */
   @Internal
-  public ChunkWriter(Rows rows, Excerpts excerpts, Consumer<ExportedChunk> target) {
+  public ChunkWriter(
+      Rows rows,
+      Excerpts excerpts,
+      @Nullable RowRanges ranges,
+      Consumer<ExportedChunk> target,
+      Consumer<RangeStep> steps) {
     this.rows = rows;
     this.excerpts = excerpts;
+    this.ranges = ranges;
     this.target = target;
+    this.steps = steps;
+  }
+
+  /** Null if this backup has no ranges. */
+  @Internal
+  public @Nullable RowRanges ranges() {
+    return ranges;
+  }
+
+  /**
+   * Puts rows into chunks of their own.
+   *
+   * @param content adds the rows, and returns whether a later backup may take them over
+   */
+  @Internal
+  public void addRange(ByteString id, BooleanSupplier content) {
+    step(RangeStep.Kind.BEGIN, ByteString.EMPTY);
+    step(RangeStep.Kind.END, content.getAsBoolean() ? id : ByteString.EMPTY);
+  }
+
+  /** Stands for the rows that the range had in the earlier backup. */
+  @Internal
+  public void addUnchanged(ByteString id) {
+    step(RangeStep.Kind.UNCHANGED, id);
+  }
+
+  private void step(RangeStep.Kind kind, ByteString id) {
+    flush();
+    steps.accept(RangeStep.newBuilder().setKind(kind).setId(id).build());
   }
 
   /** Notes an extent that the next row refers to. */

@@ -2,6 +2,7 @@ package dev.trivet.state.objects;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Extent;
@@ -12,6 +13,7 @@ import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.backup.ChunkWriter;
+import dev.trivet.state.backup.RowRanges;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
@@ -27,6 +29,39 @@ public final class SavedBuckets {
   public static void write(Rows rows, BucketRecord bucket, ChunkWriter out) {
     String name = bucket.getName();
     byte[] from = ObjectRows.objectKey(name, "");
+    RowRanges ranges = out.ranges();
+    ByteString id = RowRanges.idOf(Table.OBJECT, from);
+    // A version's content and parts never change, wherever the cleaner has moved them.
+    if (ranges != null
+        && ranges.isKnown(id)
+        && ranges.isUnchanged(Table.OBJECT, from)
+        && ranges.isUnchanged(Table.OBJECT_VERSION, from)) {
+      out.addUnchanged(id);
+    } else if (ranges != null
+        && bucket.getObjectCount() + bucket.getOldVersionCount() >= ranges.minRows()) {
+      out.addRange(
+          id,
+          () -> {
+            objects(rows, name, out);
+            return true;
+          });
+    } else {
+      objects(rows, name, out);
+    }
+    out.flush();
+    for (BucketConfig.Kind kind : BucketConfig.Kind.values()) {
+      BucketConfig config = ObjectQueries.config(rows, name, kind);
+      if (config != null) {
+        byte[] key = {(byte) kind.getNumber()};
+        out.addWithNext(Table.BUCKET_CONFIG, key, ObjectRows.encode(config));
+      }
+    }
+    BucketRecord saved = bucket.toBuilder().clearUploadCount().clearUploadBytes().build();
+    out.add(Table.BUCKET, new byte[0], saved.toByteArray());
+  }
+
+  private static void objects(Rows rows, String name, ChunkWriter out) {
+    byte[] from = ObjectRows.objectKey(name, "");
     byte[] to = ObjectRows.behindPrefix(from);
     try (Cursor cursor = rows.scanBackward(Table.OBJECT_VERSION, from, to)) {
       while (cursor.next()) {
@@ -40,16 +75,6 @@ public final class SavedBuckets {
         out.add(Table.OBJECT, key.getBytes(UTF_8), object(rows, name, cursor.value(), out));
       }
     }
-    out.flush();
-    for (BucketConfig.Kind kind : BucketConfig.Kind.values()) {
-      BucketConfig config = ObjectQueries.config(rows, name, kind);
-      if (config != null) {
-        byte[] key = {(byte) kind.getNumber()};
-        out.addWithNext(Table.BUCKET_CONFIG, key, ObjectRows.encode(config));
-      }
-    }
-    BucketRecord saved = bucket.toBuilder().clearUploadCount().clearUploadBytes().build();
-    out.add(Table.BUCKET, new byte[0], saved.toByteArray());
   }
 
   /** Writes the version's parts, and returns its own row. */

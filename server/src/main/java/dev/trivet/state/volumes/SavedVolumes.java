@@ -32,6 +32,7 @@ public final class SavedVolumes {
   private final Rows live;
   private final VolumeRecord volume;
   private final ChunkWriter out;
+  private final VolumeRanges ranges;
 
   /**
    * The range of inodes with {@link DeferredWork}. An unfinished clone has not queued all of its
@@ -49,6 +50,7 @@ public final class SavedVolumes {
     this.live = Layers.live(rows, volume);
     this.volume = volume;
     this.out = out;
+    this.ranges = new VolumeRanges(rows, volume, out);
     this.dropsDeleted = VolumeQueries.hasSweepBacklog(rows) && keptSnapshots().isEmpty();
   }
 
@@ -64,7 +66,7 @@ public final class SavedVolumes {
   private void content(Table table) {
     switch (table) {
       case VOLUME, SWEEP, ORPHAN -> {}
-      case INODE -> inodes();
+      case INODE -> ranges.add(table, this::inodes);
       case VOLUME_SNAPSHOT -> snapshots();
       case SLICE -> {
         copy(rows, table);
@@ -74,17 +76,26 @@ public final class SavedVolumes {
     }
   }
 
-  private void copy(Rows from, Table table) {
-    try (Cursor cursor = scan(from, table, volume.getId())) {
-      while (cursor.next()) {
-        add(table, cursor.key(), cursor.value());
-      }
-    }
+  private void copy(Rows source, Table table) {
+    ranges.add(
+        table,
+        (from, to) -> {
+          try (Cursor cursor = source.scan(table, from, to)) {
+            while (cursor.next()) {
+              add(table, cursor.key(), cursor.value());
+            }
+          }
+          return true;
+        });
   }
 
-  /** Each inode without a name becomes an orphan of one stand-in session. */
-  private void inodes() {
-    try (Cursor cursor = scan(live, Table.INODE, volume.getId())) {
+  /**
+   * Each inode without a name becomes an orphan of one stand-in session. Returns false if one has
+   * deferred work, which the next backup must note again.
+   */
+  private boolean inodes(byte[] from, byte[] to) {
+    long deferredBefore = deferred.getCount();
+    try (Cursor cursor = live.scan(Table.INODE, from, to)) {
       while (cursor.next()) {
         add(Table.INODE, cursor.key(), cursor.value());
         InodeRecord inode = inode(cursor.value());
@@ -96,6 +107,7 @@ public final class SavedVolumes {
         }
       }
     }
+    return deferred.getCount() == deferredBefore;
   }
 
   /** Like {@link Clones#fill}, this goes by inode, to leave out the origin's deleted files. */

@@ -5,8 +5,14 @@ import dev.trivet.proto.backup.MetadataFile;
 
 /** Adds the metadata and extents of one backup to a locked repository. Thread-safe. */
 public interface ContentWriter extends AutoCloseable {
+  /** The cleaner leaves smaller files and blobs where they are. */
+  int MIN_FRAGMENT_BYTES = 1 << 10;
+
   /** False for a repository of format 1. */
   boolean splitsIndex();
+
+  /** False before format 3, and then cuts have no effect. */
+  boolean sharesFragments();
 
   boolean has(MetadataFile file);
 
@@ -17,10 +23,24 @@ public interface ContentWriter extends AutoCloseable {
   /** A small extent may stay in memory until {@link #finish}. */
   void write(ExtentSize extent, int piece, byte[] payload);
 
+  /**
+   * Stores a chunk without the fragments that the repository has.
+   *
+   * @param cuts ascending offsets at which the data of files and blobs begins or ends; none to
+   *     store it whole
+   */
+  void write(MetadataFile file, byte[] payload, int[] cuts);
+
+  /** The same for a piece of an extent. */
+  void write(ExtentSize extent, int piece, byte[] payload, int[] cuts);
+
   /** Reads metadata that this or an earlier backup wrote. */
   byte[] read(MetadataFile file);
 
-  /** Writes what is still in memory, and returns the size of all files written. */
+  /**
+   * Writes what is still in memory, and returns the size of all files written. It fails if any
+   * earlier write has failed.
+   */
   long finish();
 
   @Override

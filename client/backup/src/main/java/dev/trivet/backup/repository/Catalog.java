@@ -24,6 +24,7 @@ final class Catalog implements AutoCloseable {
 
   private final Repository repository;
   private final Packs packs;
+  private final Recipes recipes;
 
   /** By {@link StoredFile#keyOf}. Copies are only appended, so their positions are stable. */
   private final DiskMap copies = new DiskMap();
@@ -34,6 +35,7 @@ final class Catalog implements AutoCloseable {
   private Catalog(Repository repository) {
     this.repository = repository;
     this.packs = new Packs(repository);
+    this.recipes = new Recipes(repository);
   }
 
   static Catalog load(Repository repository) {
@@ -54,6 +56,7 @@ final class Catalog implements AutoCloseable {
   }
 
   private void listFiles(Consumer<Storage.Entry> others) {
+    recipes.list(others);
     for (String directory : List.of(StoredFile.METADATA, StoredFile.DATA)) {
       repository
           .storage()
@@ -113,8 +116,16 @@ final class Catalog implements AutoCloseable {
     return known == null ? List.of() : Copy.parseAll(known);
   }
 
-  /** Whether a copy of the right size was listed. */
+  /** Whether a copy was listed, or a recipe and copies of all its fragments. */
   boolean has(StoredFile file) {
+    return hasCopy(file)
+        || recipes.of(file).stream()
+            .anyMatch(
+                recipe -> Fragments.of(recipe).stream().allMatch(each -> hasCopy(each.file())));
+  }
+
+  /** Whether a copy of the right size was listed. */
+  boolean hasCopy(StoredFile file) {
     long plainBytes = file.sizeBytes() + repository.envelope().overheadBytes();
     return copiesOf(file.name()).stream().anyMatch(copy -> copy.isComplete(plainBytes));
   }
@@ -130,6 +141,10 @@ final class Catalog implements AutoCloseable {
     }
   }
 
+  Recipes recipes() {
+    return recipes;
+  }
+
   Packs packs() {
     return packs;
   }
@@ -139,5 +154,6 @@ final class Catalog implements AutoCloseable {
     copies.close();
     refreshes.close();
     packs.close();
+    recipes.close();
   }
 }

@@ -5,6 +5,7 @@ import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.internal.Recipe;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -14,9 +15,13 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads content from the first intact copy that a catalog knows. Closing it closes the catalog. */
+/**
+ * Reads content from the first intact copy that a catalog knows, or else by a recipe. Closing it
+ * closes the catalog.
+ */
 final class CatalogReader implements ContentReader {
   /** Reading this many unwanted bytes is cheaper than another request. */
   private static final int MAX_GAP_BYTES = 256 << 10;
@@ -58,6 +63,48 @@ final class CatalogReader implements ContentReader {
   }
 
   private byte[] read(StoredFile file, Frames frames) {
+    boolean hasCopies = !catalog.copiesOf(file.name()).isEmpty();
+    if (!hasCopies && catalog.recipes().of(file).isEmpty()) {
+      catalog.refreshOnce();
+    }
+    List<Recipe> recipes = catalog.recipes().of(file);
+    List<Supplier<byte[]>> ways = new ArrayList<>();
+    if (hasCopies || recipes.isEmpty()) {
+      ways.add(() -> readCopy(file, frames));
+    }
+    recipes.forEach(
+        recipe ->
+            ways.add(() -> repository.verified(file, Fragments.join(file, recipe, this::readAll))));
+    for (Supplier<byte[]> way : ways.subList(0, ways.size() - 1)) {
+      try {
+        return way.get();
+      } catch (TrivetException e) {
+        Envelope.requireDamage(e);
+      }
+    }
+    return ways.getLast().get();
+  }
+
+  /** Goes on after a damaged fragment, so that a verification learns of each. */
+  private void readAll(
+      List<Fragments.Placed> fragments, BiConsumer<Fragments.Placed, byte[]> receiver) {
+    List<TrivetException> problems = new ArrayList<>();
+    BiConsumer<Fragments.Placed, Frames> readOne =
+        (fragment, frames) -> {
+          try {
+            receiver.accept(fragment, readCopy(fragment.file(), frames));
+          } catch (TrivetException e) {
+            Envelope.requireDamage(e);
+            problems.add(e);
+          }
+        };
+    tasks(fragments, each -> each.file().name(), fragments.size(), readOne).forEach(Runnable::run);
+    if (!problems.isEmpty()) {
+      throw problems.getFirst();
+    }
+  }
+
+  private byte[] readCopy(StoredFile file, Frames frames) {
     List<Copy> copies = catalog.copiesOf(file.name());
     if (copies.isEmpty()) {
       catalog.refreshOnce();
@@ -92,13 +139,22 @@ final class CatalogReader implements ContentReader {
     throw problem == null ? missing(file) : problem;
   }
 
-  /** Throws REPOSITORY_DAMAGED unless a copy of the right size is listed. */
+  /** Throws REPOSITORY_DAMAGED unless the catalog has the file. */
   void requireListed(StoredFile file) {
     if (catalog.has(file)) {
       return;
     }
     catalog.refreshOnce();
     if (!catalog.has(file)) {
+      for (Recipe recipe : catalog.recipes().of(file)) {
+        Fragments.of(recipe).forEach(fragment -> requireCopy(fragment.file()));
+      }
+      requireCopy(file);
+    }
+  }
+
+  private void requireCopy(StoredFile file) {
+    if (!catalog.hasCopy(file)) {
       List<Copy> copies = catalog.copiesOf(file.name());
       throw copies.isEmpty()
           ? missing(file)
@@ -149,20 +205,32 @@ final class CatalogReader implements ContentReader {
       List<T> items,
       Function<T, String> nameOf,
       BiConsumer<T, Function<StoredFile, byte[]>> action) {
+    // All threads get work even if one pack has every item.
+    int maxRun = Math.ceilDiv(items.size(), Workers.THREADS);
+    Workers.forEach(
+        tasks(
+            items,
+            nameOf,
+            maxRun,
+            (item, frames) -> action.accept(item, file -> read(file, frames))),
+        Runnable::run);
+  }
+
+  /** Each task handles up to {@code maxRun} items, whose frames it fetches with one request. */
+  private <T> List<Runnable> tasks(
+      List<T> items, Function<T, String> nameOf, int maxRun, BiConsumer<T, Frames> action) {
     List<Runnable> tasks = new ArrayList<>();
     Map<ByteString, List<Located<T>>> byPack = new LinkedHashMap<>();
     for (T item : items) {
       List<Copy> copies = catalog.copiesOf(nameOf.apply(item));
       if (copies.isEmpty() || !copies.getFirst().isPacked()) {
-        tasks.add(() -> action.accept(item, this::read));
+        tasks.add(() -> action.accept(item, this::fetch));
       } else {
         byPack
             .computeIfAbsent(copies.getFirst().pack(), _ -> new ArrayList<>())
             .add(new Located<>(item, copies.getFirst()));
       }
     }
-    // All threads get work even if one pack has every item.
-    int maxRun = Math.ceilDiv(items.size(), Workers.THREADS);
     for (List<Located<T>> ofPack : byPack.values()) {
       ofPack.sort(Comparator.comparingInt(each -> each.copy().offset()));
       int start = 0;
@@ -174,13 +242,13 @@ final class CatalogReader implements ContentReader {
           tasks.add(
               () -> {
                 Frames frames = prefetch(run.getFirst().copy(), run.getLast().copy().end());
-                run.forEach(each -> action.accept(each.item(), file -> read(file, frames)));
+                run.forEach(each -> action.accept(each.item(), frames));
               });
           start = end;
         }
       }
     }
-    Workers.forEach(tasks, Runnable::run);
+    return tasks;
   }
 
   private Frames prefetch(Copy first, int end) {

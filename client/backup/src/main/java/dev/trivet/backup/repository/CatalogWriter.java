@@ -1,17 +1,23 @@
 package dev.trivet.backup.repository;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
+import dev.trivet.proto.backup.internal.Recipe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Stores content in the repository's format: in format 2 compressed, and small extents in packs.
+ * Stores content in the repository's format: in format 2 compressed, and small extents in packs; in
+ * format 3 also as {@link Fragments}.
  */
 final class CatalogWriter implements ContentWriter {
   private static final int SMALL_EXTENT_BYTES = 1 << 20;
@@ -22,6 +28,17 @@ final class CatalogWriter implements ContentWriter {
   private final boolean hasFormat2;
   private final boolean compresses;
   private final AtomicLong unpackedBytes = new AtomicLong();
+
+  /** The ids of the fragments that a thread has undertaken to store. */
+  private final DiskMap newFragments = new DiskMap();
+
+  /** After it, content that other writes have relied on may never be stored. */
+  private volatile @Nullable RuntimeException failure;
+
+  /** Whether there are recipes that the catalog does not know. */
+  private volatile boolean hasNewRecipes;
+
+  @GuardedBy("this") private @Nullable ContentReader relisted;
 
   @GuardedBy("this") private List<PackFile.Frame> openPack = new ArrayList<>();
 
@@ -56,6 +73,11 @@ final class CatalogWriter implements ContentWriter {
   }
 
   @Override
+  public boolean sharesFragments() {
+    return repository.hasFormat3();
+  }
+
+  @Override
   public boolean has(MetadataFile file) {
     return catalog.has(StoredFile.of(file));
   }
@@ -80,6 +102,57 @@ final class CatalogWriter implements ContentWriter {
     } else {
       writeFile(file.name(), frame);
     }
+  }
+
+  @Override
+  public void write(MetadataFile file, byte[] payload, int[] cuts) {
+    if (!writeInFragments(StoredFile.of(file), payload, cuts)) {
+      write(file, payload);
+    }
+  }
+
+  @Override
+  public void write(ExtentSize extent, int piece, byte[] payload, int[] cuts) {
+    if (!writeInFragments(StoredFile.piece(extent, piece), payload, cuts)) {
+      write(extent, piece, payload);
+    }
+  }
+
+  /** Returns false if the payload is to be stored whole. */
+  private boolean writeInFragments(StoredFile file, byte[] payload, int[] cuts) {
+    if (!sharesFragments() || cuts.length == 0 || payload.length > StoredFile.PIECE_BYTES) {
+      return false;
+    }
+    try {
+      List<PackFile.Frame> frames = new ArrayList<>();
+      Recipe recipe = Fragments.split(file, payload, cuts, bytes -> storeFragment(bytes, frames));
+      if (recipe == null) {
+        return false;
+      }
+      addAll(frames).forEach(this::writePack);
+      lock.requireHeld();
+      catalog.recipes().write(recipe);
+      hasNewRecipes = true;
+      return true;
+    } catch (RuntimeException e) {
+      failure = e;
+      throw e;
+    }
+  }
+
+  /** Returns its id. The frame of a small new one is left to the caller. */
+  private ByteString storeFragment(byte[] bytes, List<PackFile.Frame> frames) {
+    ByteString id = Fragments.idOf(repository.envelope(), bytes);
+    StoredFile file = Fragments.fileOf(id, bytes.length);
+    if (!catalog.hasCopy(file) && newFragments.add(id)) {
+      byte[] frame = seal(file.name(), bytes);
+      if (belongsInPack(file)) {
+        frames.add(new PackFile.Frame(id, UnsafeByteOperations.unsafeWrap(frame)));
+      } else {
+        writeFile(file.name(), frame);
+      }
+    }
+    return id;
   }
 
   private byte[] seal(String name, byte[] payload) {
@@ -110,6 +183,11 @@ final class CatalogWriter implements ContentWriter {
     return full;
   }
 
+  /** Keeps the frames together, so that one request reads them. Returns the full packs. */
+  private synchronized List<List<PackFile.Frame>> addAll(List<PackFile.Frame> frames) {
+    return frames.stream().map(this::add).filter(full -> !full.isEmpty()).toList();
+  }
+
   private synchronized List<PackFile.Frame> takePack() {
     List<PackFile.Frame> frames = openPack;
     openPack = new ArrayList<>();
@@ -118,26 +196,53 @@ final class CatalogWriter implements ContentWriter {
   }
 
   private void writePack(List<PackFile.Frame> frames) {
-    if (!frames.isEmpty()) {
+    if (frames.isEmpty()) {
+      return;
+    }
+    try {
       lock.requireHeld();
       var _ = catalog.packs().write(frames);
+    } catch (RuntimeException e) {
+      failure = e;
+      throw e;
     }
   }
 
   @Override
   public byte[] read(MetadataFile file) {
-    return new CatalogReader(repository, catalog).read(file);
+    return hasNewRecipes && !catalog.has(StoredFile.of(file))
+        ? relisted().read(file)
+        : new CatalogReader(repository, catalog).read(file);
+  }
+
+  /** A reader that knows all that was written before the first call. */
+  private synchronized ContentReader relisted() {
+    if (relisted == null) {
+      writePack(takePack());
+      catalog.recipes().flush();
+      relisted = repository.reader();
+    }
+    return relisted;
   }
 
   @Override
   public long finish() {
+    RuntimeException earlier = failure;
+    if (earlier != null) {
+      throw earlier;
+    }
     writePack(takePack());
+    catalog.recipes().flush();
     catalog.packs().extendIndex();
-    return unpackedBytes.get() + catalog.packs().writtenBytes();
+    return unpackedBytes.get() + catalog.packs().writtenBytes() + catalog.recipes().writtenBytes();
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    if (relisted != null) {
+      relisted.close();
+    }
+    newFragments.close();
     catalog.close();
   }
 }

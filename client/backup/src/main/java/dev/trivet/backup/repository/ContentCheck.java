@@ -161,6 +161,7 @@ final class ContentCheck implements AutoCloseable {
 
   /** A pack whose content is unknown is left to a prune, because no backup reuses it. */
   void deleteDamaged(RepositoryLock lock) {
+    catalog.recipes().deleteDamaged(lock);
     Workers.drain(damagedFileNames, file -> repository.storage().delete(file.key().toStringUtf8()));
     Workers.drain(
         damagedPackIds,

@@ -31,6 +31,9 @@ final class Envelope {
   /** Its frames hold the payload in an {@link Encoding}. Versions up to 0.3 reject them. */
   static final byte FORMAT_2 = 2;
 
+  /** As format 2. It keeps version 0.4, which knows no recipes, from opening the repository. */
+  static final byte FORMAT_3 = 3;
+
   private static final byte[] MAGIC = "TRVBKUP".getBytes(US_ASCII);
   private static final int HEADER_BYTES = MAGIC.length + 1;
   private static final int NONCE_BYTES = 12;
@@ -121,10 +124,10 @@ final class Envelope {
     }
     return switch (formatOf(file)) {
       case FORMAT_1 -> content(name, file, end);
-      case FORMAT_2 -> Encoding.decode(name, content(name, file, end));
+      case FORMAT_2, FORMAT_3 -> Encoding.decode(name, content(name, file, end));
       default ->
           throw ErrorCode.REPOSITORY_UNUSABLE.exception(
-              "the repository's file %s has format %d, and this version reads formats 1 and 2: upgrade trivet"
+              "the repository's file %s has format %d, and this version reads formats 1 to 3: upgrade trivet"
                   .formatted(name, formatOf(file) & 0xff));
     };
   }

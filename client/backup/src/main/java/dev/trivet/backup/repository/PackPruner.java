@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.PruneReport;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
 final class PackPruner implements AutoCloseable {
   /** So at most four bytes are copied for each that is freed. */
   private static final int MIN_UNUSED_PERCENT = 20;
+
+  /** An older pack is rewritten for any unused byte, which may be deleted data. */
+  private static final Duration MAX_AGE = Duration.ofDays(30);
 
   /** Each backup may add a small pack. They are merged once there are this many. */
   private static final int MAX_SMALL_PACKS = 16;
@@ -45,8 +49,12 @@ final class PackPruner implements AutoCloseable {
     this.content = content;
   }
 
-  /** Chooses the packs, and returns an estimate of what {@link #run} removes. */
-  PruneReport plan() {
+  /**
+   * Chooses the packs, and returns an estimate of what {@link #run} removes.
+   *
+   * @param nowMillis by the storage's clock
+   */
+  PruneReport plan(long nowMillis) {
     try (DiskMap small = new DiskMap()) {
       for (Packs.Pack pack : packs.all()) {
         List<PackFile.Member> members = pack.members();
@@ -57,7 +65,9 @@ final class PackPruner implements AutoCloseable {
           unused.put(pack.id(), DiskMap.bytes(pack.sizeBytes()));
         } else {
           long unusedBytes = bytesOf(members) - source.usedBytes();
-          if (100 * unusedBytes >= MIN_UNUSED_PERCENT * bytesOf(members)) {
+          boolean isOld = nowMillis - pack.modifiedMillis() > MAX_AGE.toMillis();
+          if (100 * unusedBytes >= MIN_UNUSED_PERCENT * bytesOf(members)
+              || (isOld && unusedBytes > 0)) {
             rewritten.put(pack.id(), DiskMap.bytes(unusedBytes));
           } else if (pack.sizeBytes() < PackFile.MAX_BYTES / 4
               && members.size() < PackFile.MAX_EXTENTS / 4) {
@@ -80,9 +90,9 @@ final class PackPruner implements AutoCloseable {
           replace(List.of(new Source(pack.key(), DiskMap.number(pack.value()), List.of())), lock);
           repository.progress().advance(DiskMap.number(pack.value()));
         });
-    unlessUnusable("some partly unused packs stay", () -> rewrite(lock));
+    unlessUnusable(repository, "some partly unused packs stay", () -> rewrite(lock));
     long freedBytes = Math.max(0, removedBytes.get() - packs.writtenBytes());
-    unlessUnusable("the index of packs is not updated", packs::compactIndex);
+    unlessUnusable(repository, "the index of packs is not updated", packs::compactIndex);
     return PruneReport.newBuilder()
         .setRemovedFiles(removedFiles.get())
         .setRemovedBytes(freedBytes)
@@ -90,7 +100,7 @@ final class PackPruner implements AutoCloseable {
   }
 
   /** A prune must free what it can on a full disk, and these steps write. */
-  private void unlessUnusable(String consequence, Runnable step) {
+  static void unlessUnusable(Repository repository, String consequence, Runnable step) {
     try {
       step.run();
     } catch (TrivetException e) {

@@ -39,16 +39,23 @@ final class Packs implements AutoCloseable {
   /**
    * A pack in the storage.
    *
+   * @param modifiedMillis by the storage's clock; 0 if this object has written it
    * @param members without those that a truncation has cut off; null if its table cannot be read
    */
-  record Pack(ByteString id, long sizeBytes, @Nullable List<PackFile.Member> members) {}
+  record Pack(
+      ByteString id,
+      long sizeBytes,
+      long modifiedMillis,
+      @Nullable List<PackFile.Member> members) {}
 
   private final Repository repository;
   private final SecureRandom random = new SecureRandom();
   private final AtomicLong writtenBytes = new AtomicLong();
 
-  // By a pack's id: its size, its ListedPack, and the id of the index file that has its table.
+  // By a pack's id: its size, its time, its ListedPack, and the id of the index file that has its
+  // table.
   private final DiskMap sizes = new DiskMap();
+  private final DiskMap times = new DiskMap();
   private final DiskMap tables = new DiskMap();
   private final DiskMap indexOfPack = new DiskMap();
   private final DiskMap deleted = new DiskMap();
@@ -70,7 +77,12 @@ final class Packs implements AutoCloseable {
    */
   void list(Consumer<PackFile.Member> found, Consumer<Storage.Entry> others) {
     listIds(
-        PackFile.DIRECTORY, others, (id, file) -> sizes.put(id, DiskMap.bytes(file.sizeBytes())));
+        PackFile.DIRECTORY,
+        others,
+        (id, file) -> {
+          sizes.put(id, DiskMap.bytes(file.sizeBytes()));
+          times.put(id, DiskMap.bytes(file.modifiedMillis()));
+        });
     listIds(
         INDEX,
         others,
@@ -157,7 +169,12 @@ final class Packs implements AutoCloseable {
 
   Pack get(ByteString id) {
     ByteString table = tables.get(id);
-    return new Pack(id, sizeOf(id), table == null ? null : members(parse(id, table)));
+    ByteString time = times.get(id);
+    return new Pack(
+        id,
+        sizeOf(id),
+        time == null ? 0 : DiskMap.number(time),
+        table == null ? null : members(parse(id, table)));
   }
 
   /** The packs that were listed or written. */
@@ -255,7 +272,7 @@ final class Packs implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(sizes, tables, indexOfPack, deleted, readIndexes, smallIndexes, staleIndexes)
+    List.of(sizes, times, tables, indexOfPack, deleted, readIndexes, smallIndexes, staleIndexes)
         .forEach(DiskMap::close);
   }
 }

@@ -7,6 +7,7 @@ import dev.trivet.proto.backup.PruneReport;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ public final class Pruner {
   private static final Pattern LEFTOVER =
       Pattern.compile(
           "((meta/[0-9a-f]{2}/[0-9a-f]{64}|data/[0-9a-f]{2}/[0-9a-f]{32}\\.[0-9]+)(-[0-9]+)?"
-              + "|(packs|index)/[0-9a-f]{2}/[0-9a-f]{32}|backups/[-0-9a-fTZ]{25})\\.[0-9]+\\.tmp");
+              + "|(packs|index|recipes)/[0-9a-f]{2}/[0-9a-f]{32}|backups/[-0-9a-fTZ]{25})\\.[0-9]+\\.tmp");
 
   private final Repository repository;
   private final Storage storage;
@@ -63,7 +64,13 @@ public final class Pruner {
         Catalog catalog = Catalog.load(repository, file -> addIfLeftover(file, unused));
         UsedContent used = new UsedContent(repository, catalog);
         PackPruner packs = new PackPruner(repository, catalog.packs(), used)) {
-      storage.list(Repository.BACKUPS, file -> addIfLeftover(file, unused));
+      AtomicLong lastBackupMillis = new AtomicLong();
+      storage.list(
+          Repository.BACKUPS,
+          file -> {
+            addIfLeftover(file, unused);
+            lastBackupMillis.accumulateAndGet(file.modifiedMillis(), Math::max);
+          });
       PruneReport.Builder report = kept.select(retention, used);
       catalog.forEachUnpacked(
           (name, copy) -> {
@@ -73,11 +80,15 @@ public final class Pruner {
             }
           });
       PruneReport ofFiles = totalOf(unused);
-      PruneReport ofPacks = packs.plan();
+      PruneReport ofPacks = packs.plan(lastBackupMillis.get());
       if (lock != null) {
         repository.progress().expect(ofFiles.getRemovedBytes() + ofPacks.getRemovedBytes());
         delete(report.getRemovedIdsList(), unused, lock);
         ofPacks = packs.run(lock);
+        PackPruner.unlessUnusable(
+            repository,
+            "some unused recipes stay",
+            () -> catalog.recipes().retain(used::containsKey, lock));
       }
       return report
           .setRemovedFiles(ofFiles.getRemovedFiles() + ofPacks.getRemovedFiles())

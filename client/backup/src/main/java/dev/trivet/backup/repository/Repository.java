@@ -10,6 +10,7 @@ import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
@@ -42,6 +43,10 @@ public final class Repository {
   static final String BACKUPS = "backups";
   static final Comparator<BackupSummary> OLDEST_FIRST =
       Comparator.comparingLong(BackupSummary::getTakenMillis).thenComparing(BackupSummary::getId);
+
+  // Below these feature levels, a cluster can go back to a version that rejects the format.
+  private static final int FORMAT_2_LEVEL = 7;
+  private static final int FORMAT_3_LEVEL = 8;
 
   private static final String CONFIG = "config";
   private static final String ID = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
@@ -95,6 +100,17 @@ public final class Repository {
 
   /** Opens a repository, and creates it first if there is none. */
   public static Repository openOrCreate(Storage storage, Options options) {
+    return openOrCreate(storage, options, Envelope.FORMAT_2);
+  }
+
+  /** The same, but a new repository gets the format that a cluster's feature level allows. */
+  @Internal
+  public static Repository openOrCreateFor(Storage storage, Options options, int featureLevel) {
+    return openOrCreate(
+        storage, options, featureLevel >= FORMAT_3_LEVEL ? Envelope.FORMAT_3 : Envelope.FORMAT_2);
+  }
+
+  private static Repository openOrCreate(Storage storage, Options options, byte format) {
     if (config(storage) == null) {
       String passphrase = options.passphrase();
       RepositoryConfig config =
@@ -104,7 +120,7 @@ public final class Repository {
       // Two first backups must not choose different salts.
       try (var _ = RepositoryLock.exclusive(storage, options.lockWait(), options.progress())) {
         if (config(storage) == null) {
-          storage.put(CONFIG, Envelope.PLAIN.seal(Envelope.FORMAT_2, CONFIG, config.toByteArray()));
+          storage.put(CONFIG, Envelope.PLAIN.seal(format, CONFIG, config.toByteArray()));
           storage.sync();
         }
       }
@@ -135,22 +151,43 @@ public final class Repository {
 
   /** Raises a repository of format 1 to format 2. Only the file "config" changes. */
   public void upgrade() {
-    if (hasFormat2()) {
+    upgradeTo(Envelope.FORMAT_2, "0.3");
+  }
+
+  /** Raises the repository to the newest format that a cluster's feature level allows. */
+  @Internal
+  public void upgradeFor(int featureLevel) {
+    if (featureLevel >= FORMAT_3_LEVEL) {
+      upgradeTo(Envelope.FORMAT_3, "0.4");
+    } else if (featureLevel >= FORMAT_2_LEVEL) {
+      upgrade();
+    }
+  }
+
+  private void upgradeTo(byte newer, String lastRejectingVersion) {
+    if (format >= newer) {
       return;
     }
     byte[] file = storage.get(CONFIG);
     if (file == null) {
       throw Envelope.damaged(CONFIG, "is missing");
     }
-    storage.put(
-        CONFIG, Envelope.PLAIN.seal(Envelope.FORMAT_2, CONFIG, Envelope.PLAIN.open(CONFIG, file)));
+    storage.put(CONFIG, Envelope.PLAIN.seal(newer, CONFIG, Envelope.PLAIN.open(CONFIG, file)));
     storage.sync(CONFIG);
-    format = Envelope.FORMAT_2;
-    progress().note("the repository now has format 2, which versions up to 0.3 cannot open");
+    format = newer;
+    progress()
+        .note(
+            "the repository now has format %d, which versions up to %s cannot open"
+                .formatted(newer, lastRejectingVersion));
   }
 
+  /** Or a later one. */
   boolean hasFormat2() {
-    return format == Envelope.FORMAT_2;
+    return format >= Envelope.FORMAT_2;
+  }
+
+  boolean hasFormat3() {
+    return format >= Envelope.FORMAT_3;
   }
 
   Envelope envelope() {
@@ -319,7 +356,11 @@ public final class Repository {
 
   /** Opens a frame, and checks that it has the expected content. */
   byte[] payloadOf(StoredFile file, byte[] frame) {
-    byte[] payload = envelope.open(file.name(), frame);
+    return verified(file, envelope.open(file.name(), frame));
+  }
+
+  /** Returns the payload if it has the file's size, and a metadata file's hash. */
+  byte[] verified(StoredFile file, byte[] payload) {
     if (payload.length != file.sizeBytes()) {
       throw Envelope.damaged(file.name(), "has the wrong size");
     }

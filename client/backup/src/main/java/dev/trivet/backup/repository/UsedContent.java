@@ -5,6 +5,7 @@ import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.backup.internal.Recipe;
 import java.util.List;
 
 /** The copies that the remaining backups of a prune need. Lookups are thread-safe. */
@@ -62,10 +63,37 @@ final class UsedContent implements AutoCloseable {
   private boolean addPart(SectionIndex part) {
     boolean isIntact = true;
     for (StoredFile file : StoredFile.eachOf(part)) {
-      addFile(file);
-      isIntact &= catalog.has(file) && !unreadable.contains(StoredFile.keyOf(file.name()));
+      isIntact &= addContent(file);
+    }
+    if (!isIntact) {
+      // The fragments that a damaged file names would look unused.
+      catalog.recipes().requireAllReadable();
     }
     return isIntact;
+  }
+
+  /** Keeps every way to read a file, and returns whether one of them is usable. */
+  private boolean addContent(StoredFile file) {
+    List<Recipe> recipes = catalog.recipes().of(file);
+    boolean isIntact = false;
+    if (recipes.isEmpty() || !catalog.copiesOf(file.name()).isEmpty()) {
+      isIntact = addCopy(file);
+    } else {
+      var _ = used.add(StoredFile.keyOf(file.name()));
+    }
+    for (Recipe recipe : recipes) {
+      boolean hasAll = true;
+      for (Fragments.Placed fragment : Fragments.of(recipe)) {
+        hasAll &= addCopy(fragment.file());
+      }
+      isIntact |= hasAll;
+    }
+    return isIntact;
+  }
+
+  private boolean addCopy(StoredFile file) {
+    addFile(file);
+    return catalog.hasCopy(file) && !unreadable.contains(StoredFile.keyOf(file.name()));
   }
 
   /** A duplicate is given up only for a copy that has just been read. */
@@ -83,6 +111,11 @@ final class UsedContent implements AutoCloseable {
           .findFirst()
           .ifPresentOrElse(copy -> used.put(key, copy.toBytes()), () -> unreadable.add(key));
     }
+  }
+
+  /** Whether a remaining backup needs the content with this {@link StoredFile#keyOf key}. */
+  boolean containsKey(ByteString key) {
+    return used.contains(key);
   }
 
   /** Whether the copy of the named content must stay. */

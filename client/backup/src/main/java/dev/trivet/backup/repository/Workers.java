@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Transfers several files at once, which hides the latency of S3 and of fsync. */
 public final class Workers {
-  /** Each holds up to three copies of a piece in memory. */
-  static final int THREADS = 6;
+  /** Each holds up to four copies of a piece in memory, so a small heap gets fewer. */
+  static final int THREADS = Math.clamp(Runtime.getRuntime().maxMemory() / (40 << 20), 2, 6);
 
   private Workers() {}
 

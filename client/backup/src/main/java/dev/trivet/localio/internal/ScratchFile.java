@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class ScratchFile implements AutoCloseable {
-  private static final int MAX_TAIL_BYTES = 2 << 20;
+  /** A backup has dozens of these, so they get less of a small heap. */
+  private static final int MAX_TAIL_BYTES =
+      Runtime.getRuntime().maxMemory() < (192 << 20) ? 512 << 10 : 2 << 20;
 
   private @Nullable FileChannel file;
   private long fileBytes;

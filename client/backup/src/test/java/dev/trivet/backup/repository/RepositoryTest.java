@@ -116,10 +116,10 @@ final class RepositoryTest {
         () -> Repository.open(storage(), options(KEY, Duration.ZERO)), ErrorCode.REPOSITORY_KEY);
 
     byte[] config = requireNonNull(storage().get("config"));
-    config[7] = 3;
+    config[7] = 4;
     storage().put("config", withChecksum("config", config));
 
-    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 3");
+    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 4");
   }
 
   /** The check values are those of a key of two lines: with LF, and with CRLF. */

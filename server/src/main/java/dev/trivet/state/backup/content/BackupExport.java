@@ -6,6 +6,7 @@ import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.backup.internal.ChangeMark;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.snapshot.SnapshotEnd;
@@ -15,6 +16,7 @@ import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.ChunkWriter;
 import dev.trivet.state.backup.Excerpts;
+import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.Counter;
@@ -26,10 +28,12 @@ import dev.trivet.state.volumes.SavedVolumes;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
+import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The parts of a backup, read from one view. About one chunk is in memory at a time. */
 public final class BackupExport {
@@ -40,14 +44,17 @@ public final class BackupExport {
   private final ChunkWriter chunks;
   private SnapshotEnd end = SnapshotEnd.getDefaultInstance();
 
-  private BackupExport(Rows rows, Excerpts excerpts, Consumer<BackupPart> target) {
+  private BackupExport(
+      Rows rows, Excerpts excerpts, @Nullable RowRanges ranges, Consumer<BackupPart> target) {
     this.rows = rows;
     this.target = target;
     this.chunks =
         new ChunkWriter(
             rows,
             excerpts,
-            chunk -> target.accept(BackupPart.newBuilder().setChunk(chunk).build()));
+            ranges,
+            chunk -> target.accept(BackupPart.newBuilder().setChunk(chunk).build()),
+            step -> target.accept(BackupPart.newBuilder().setRange(step).build()));
   }
 
   /**
@@ -57,7 +64,7 @@ public final class BackupExport {
    * @throws dev.trivet.errors.TrivetException RESTORING
    */
   public static void read(Rows rows, SnapshotHead head, Consumer<BackupPart> target) {
-    read(rows, head, Excerpts.NONE, target);
+    read(rows, head, Excerpts.NONE, null, target);
   }
 
   /**
@@ -67,15 +74,37 @@ public final class BackupExport {
   @Internal
   public static void readWithExcerpts(
       Rows rows, SnapshotHead head, Map<ExtentId, ByteRanges> lost, Consumer<BackupPart> target) {
-    Excerpts excerpts =
-        new ExcerptCutter(
-            rows, lost, each -> target.accept(BackupPart.newBuilder().setExcerpt(each).build()));
-    read(rows, head, excerpts, target);
+    read(rows, head, excerpts(rows, lost, target), null, target);
+  }
+
+  /**
+   * Like {@link #readWithExcerpts} without lost bytes. It also marks large ranges of rows, and
+   * leaves out those that an earlier backup has. The rows must be those of the store itself.
+   */
+  @Internal
+  public static void readChanges(
+      Rows rows, SnapshotHead head, RowRanges ranges, Consumer<BackupPart> target) {
+    ChangeMark.Builder mark =
+        ChangeMark.newBuilder()
+            .setEpoch(ranges.changes().epoch())
+            .setIndex(Store.appliedIn(rows).index());
+    target.accept(BackupPart.newBuilder().setMark(mark).build());
+    read(rows, head, excerpts(rows, Map.of(), target), ranges, target);
+  }
+
+  private static Excerpts excerpts(
+      Rows rows, Map<ExtentId, ByteRanges> lost, Consumer<BackupPart> target) {
+    return new ExcerptCutter(
+        rows, lost, each -> target.accept(BackupPart.newBuilder().setExcerpt(each).build()));
   }
 
   private static void read(
-      Rows rows, SnapshotHead head, Excerpts excerpts, Consumer<BackupPart> target) {
-    BackupExport export = new BackupExport(rows, excerpts, target);
+      Rows rows,
+      SnapshotHead head,
+      Excerpts excerpts,
+      @Nullable RowRanges ranges,
+      Consumer<BackupPart> target) {
+    BackupExport export = new BackupExport(rows, excerpts, ranges, target);
     KeySnapshot.read(rows, head, export::keys);
     export.clusterRows();
     export.volumes();

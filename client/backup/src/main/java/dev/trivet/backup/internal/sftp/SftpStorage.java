@@ -209,7 +209,7 @@ public final class SftpStorage implements Storage {
   @Override
   public void sync() {
     List<String> directories = new ArrayList<>(List.of("..", "."));
-    for (String name : List.of("backups", "meta", "data", "packs", "index")) {
+    for (String name : List.of("backups", "meta", "data", "packs", "index", "recipes")) {
       directories.add(name);
       directories.addAll(subdirectories(name, _ -> {}));
     }

@@ -39,6 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls of the Backups service. Each is retried, at any node, so that a transfer outlasts the
@@ -104,17 +105,25 @@ public final class BackupCalls {
             .count();
   }
 
-  /** One attempt: another would read another instant, so the caller must start over. */
+  /**
+   * One attempt: another would read another instant, so the caller must start over.
+   *
+   * @param earlier null to get no ranges
+   */
   public void readRows(
-      boolean isEncrypted, List<ExtentRanges> lost, Consumer<BackupPart> receiver) {
-    stream(
-        BackupsGrpc.getReadRowsMethod(),
+      boolean isEncrypted,
+      List<ExtentRanges> lost,
+      @Nullable EarlierRanges earlier,
+      Consumer<BackupPart> receiver) {
+    ReadRowsRequest.Builder request =
         ReadRowsRequest.newBuilder()
             .setWithPortableKeys(isEncrypted)
             .setWithExcerpts(true)
-            .addAllLost(lost)
-            .build(),
-        receiver);
+            .addAllLost(lost);
+    if (earlier != null) {
+      earlier.offerIn(request);
+    }
+    stream(BackupsGrpc.getReadRowsMethod(), request.build(), receiver);
   }
 
   public byte[] readExtent(ByteString id, long offset, int length) {
