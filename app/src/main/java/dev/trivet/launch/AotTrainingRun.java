@@ -32,7 +32,8 @@ import java.util.concurrent.Future;
  *
  * <p>Arguments: {@code DIR SECONDS [JAVA...]}, where the nodes keep their data in DIR/n1 to n3 and
  * DIR/tls, and delete it at the end. Given a Java command line, the clients run in their own JVM
- * and get their own cache; otherwise they run in this one.
+ * and get their own cache; otherwise they run in this one. If the property {@code
+ * trivet.command-classes} names a file, {@link CommandTraining} first lists its classes there.
  */
 public final class AotTrainingRun {
   private static final String TLS_NODE = "tls";
@@ -90,6 +91,11 @@ public final class AotTrainingRun {
       InitialMember single = member(TLS_NODE);
       Path authority = Files.createDirectories(folder.resolve(TLS_NODE)).resolve("ca.pem");
       nodes.add(startWithTls(single, authority));
+      trainCommands(
+          List.of(
+              founders.getFirst().addresses().client(),
+              single.addresses().client(),
+              authority.toString()));
       List<String> arguments =
           new ArrayList<>(
               List.of(
@@ -101,7 +107,7 @@ public final class AotTrainingRun {
       if (java.isEmpty()) {
         AotTrainingClients.run(arguments);
       } else {
-        runClients(arguments, java);
+        runProcess(java, AotTrainingClients.class, arguments);
       }
     } finally {
       for (Node node : nodes) {
@@ -114,10 +120,31 @@ public final class AotTrainingRun {
     }
   }
 
-  private static void runClients(List<String> arguments, List<String> java)
+  private static void trainCommands(List<String> arguments)
+      throws IOException, InterruptedException {
+    String list = System.getProperty("trivet.command-classes", "");
+    if (list.isEmpty()) {
+      return;
+    }
+    Path flags = Path.of(System.getProperty("trivet.jvm.args"));
+    runProcess(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "@" + flags.resolve("common.args"),
+            "@" + flags.resolve("cli.args"),
+            Cli.WITHOUT_SETTINGS,
+            "-XX:-UsePerfData",
+            "-XX:DumpLoadedClassList=" + list,
+            "-cp",
+            System.getProperty("java.class.path")),
+        CommandTraining.class,
+        arguments);
+  }
+
+  private static void runProcess(List<String> java, Class<?> main, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(java);
-    command.add(AotTrainingClients.class.getName());
+    command.add(main.getName());
     command.addAll(arguments);
     int code = new ProcessBuilder(command).inheritIO().start().waitFor();
     if (code != 0) {

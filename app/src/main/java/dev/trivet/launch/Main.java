@@ -16,6 +16,7 @@ public final class Main {
 
   public static void main(String[] arguments) {
     traceNoBuffers();
+    skipOptionalLookups();
     boolean isServe = Cli.isServe(arguments);
     boolean isMount = Set.of("mount", "volume-plugin", "csi").contains(Cli.commandName(arguments));
     if (isServe) {
@@ -55,12 +56,33 @@ public final class Main {
   }
 
   static CommandLine commandLineFor(String... arguments) {
-    List<Object> more = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
-    more.addAll(LauncherCommands.all());
-    more.add(new SwarmCommand());
+    String name = Cli.commandName(arguments);
+    Object named = name.equals("swarm") ? new SwarmCommand() : Cli.standaloneCommand(name);
     CommandLine commands =
-        Cli.addBelow(Cli.commandLineFor(more, arguments), "cluster", new RecoverCommand());
-    return Cli.addBelow(commands, "auth", new ResetRootPasswordCommand());
+        named == null
+            ? Cli.commandLineFor(ownCommands(), arguments)
+            : Cli.commandLine(List.of(named));
+    // These two load classes of the server.
+    if (commands.getSubcommands().containsKey("cluster")) {
+      commands = Cli.addBelow(commands, "cluster", new RecoverCommand());
+    }
+    if (commands.getSubcommands().containsKey("auth")) {
+      commands = Cli.addBelow(commands, "auth", new ResetRootPasswordCommand());
+    }
+    return commands;
+  }
+
+  private static List<Object> ownCommands() {
+    List<Object> own = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
+    own.addAll(LauncherCommands.all());
+    own.add(new SwarmCommand());
+    return own;
+  }
+
+  /** picocli looks for Groovy and for JDBC's types. A missing class opens every library. */
+  static void skipOptionalLookups() {
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java\\.sql\\..*");
   }
 
   /** By default Netty tracks one buffer in a hundred with stack traces, as a debugging aid. */

@@ -120,6 +120,14 @@ final class HelpTest {
   void onlyHelpCompletionAndUnknownNamesBuildEveryCommand() {
     assertThat(Main.commandLineFor("--config", "file", "volume", "ls").getSubcommands())
         .containsOnlyKeys("volume");
+    Main.all().getSubcommands().values().stream()
+        .map(CommandLine::getCommandName)
+        .filter(name -> !name.equals("completion"))
+        .forEach(
+            name ->
+                assertThat(Set.copyOf(Main.commandLineFor(name).getSubcommands().values()))
+                    .as(name)
+                    .hasSize(1));
     for (String name : List.of("--help", "completion", "volme")) {
       assertThat(Main.commandLineFor(name).getSubcommands()).as(name).containsKeys("get", "swarm");
     }

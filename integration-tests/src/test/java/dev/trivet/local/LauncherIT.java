@@ -64,6 +64,16 @@ final class LauncherIT {
   }
 
   @Test
+  void aShortCommandLoadsOnlyItsOwnClassesAndThoseFromTheArchive() throws Exception {
+    String script =
+        "TRIVET_ENDPOINTS=127.0.0.1:1 TRIVET_JVM_OPTIONS=-Xlog:class+load ./trivet version | grep dev.trivet";
+
+    assertThat(run(Map.of(), "cd " + folder + " || exit\n" + script))
+        .contains("VersionCommand source: shared objects file")
+        .doesNotContain("GetCommand", "ServeCommand", "TrivetClient");
+  }
+
+  @Test
   void argumentsKeepTheirLettersWithoutALocaleOfUtf8() throws Exception {
     String script =
         LETTERS + "trivet put $a 1 && trivet put $o 2 && trivet get $a && trivet get $o $o$o";

@@ -18,7 +18,7 @@ public final class TestDistribution {
     Files.copy(
         Path.of("../trivet"), directory.resolve("trivet"), StandardCopyOption.COPY_ATTRIBUTES);
     Files.createSymbolicLink(directory.resolve("deploy"), Path.of("../deploy").toRealPath());
-    for (String name : List.of("lib", "commands.aot", "trivet.aot", "aot-origin")) {
+    for (String name : List.of("lib", "commands.aot", "commands.jsa", "trivet.aot", "aot-origin")) {
       Files.createSymbolicLink(
           directory.resolve(name), LIBRARIES.toRealPath().resolveSibling(name));
     }

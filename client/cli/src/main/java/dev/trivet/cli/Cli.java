@@ -1,5 +1,7 @@
 package dev.trivet.cli;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.cli.admin.ClusterCommand;
 import dev.trivet.cli.admin.DoctorCommand;
 import dev.trivet.cli.admin.ScrubCommand;
@@ -32,6 +34,7 @@ import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
 import dev.trivet.cli.volume.VolumePluginCommand;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.settings.ArgumentFiles;
 import dev.trivet.settings.Settings;
 import java.security.Security;
@@ -39,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,6 +56,40 @@ public final class Cli {
   public static final String WITHOUT_SETTINGS = "-Dtrivet.settings=none";
 
   private static final String NAME_SECONDS = "networkaddress.cache.ttl";
+
+  /** Every subcommand. {@code CommandGroup} decides where the help lists it. */
+  private static final List<String> NAMES =
+      List.of(
+          "get",
+          "put",
+          "del",
+          "txn",
+          "watch",
+          "lease",
+          "lock",
+          "elect",
+          "compact",
+          "blob",
+          "bucket",
+          "volume",
+          "mount",
+          "umount",
+          "backup",
+          "standby",
+          "snapshot",
+          "cluster",
+          "scrub",
+          "webhook",
+          "user",
+          "access-key",
+          "role",
+          "auth",
+          "doctor",
+          "volume-plugin",
+          "csi",
+          "bench",
+          "completion",
+          "version");
 
   private Cli() {}
 
@@ -75,16 +113,19 @@ public final class Cli {
    * @param more subcommands to list after the client's
    */
   public static CommandLine commandLineFor(List<?> more, String... arguments) {
+    String name = commandName(arguments);
+    Object named = standaloneCommand(name);
+    for (Object command : more) {
+      if (named == null && command.getClass().getAnnotation(Command.class).name().equals(name)) {
+        named = command;
+      }
+    }
+    if (named != null) {
+      return commandLine(List.of(named));
+    }
     List<Object> all = new ArrayList<>(commands());
     all.addAll(more);
-    String name = commandName(arguments);
-    return commandLine(
-        all.stream()
-            .filter(command -> !(command instanceof CompletionCommand))
-            .filter(command -> command.getClass().getAnnotation(Command.class).name().equals(name))
-            .findFirst()
-            .map(List::of)
-            .orElse(all));
+    return commandLine(all);
   }
 
   /** The root command with only these subcommands. */
@@ -119,39 +160,51 @@ public final class Cli {
         .setExpandAtFiles(false);
   }
 
-  /** Every subcommand. {@code CommandGroup} decides where the help lists it. */
   private static List<Object> commands() {
-    return List.of(
-        new GetCommand(),
-        new PutCommand(),
-        new DelCommand(),
-        new TxnCommand(),
-        new WatchCommand(),
-        new LeaseCommand(),
-        new LockCommand(),
-        new ElectCommand(),
-        new CompactCommand(),
-        new BlobCommand(),
-        new BucketCommand(),
-        new VolumeCommand(),
-        new MountCommand(),
-        new UmountCommand(),
-        new BackupCommand(),
-        new StandbyCommand(),
-        new SnapshotCommand(),
-        new ClusterCommand(),
-        new ScrubCommand(),
-        new WebhooksCommand(),
-        new UserCommand(),
-        new AccessKeyCommand(),
-        new RoleCommand(),
-        new AuthCommand(),
-        new DoctorCommand(),
-        new VolumePluginCommand(),
-        new CsiCommand(),
-        new BenchCommand(),
-        new CompletionCommand(),
-        new VersionCommand());
+    return NAMES.stream().map(name -> requireNonNull(command(name))).toList();
+  }
+
+  /** Loads the classes of no other command. Returns null for an alias or an unknown name. */
+  private static @Nullable Object command(String name) {
+    return switch (name) {
+      case "get" -> new GetCommand();
+      case "put" -> new PutCommand();
+      case "del" -> new DelCommand();
+      case "txn" -> new TxnCommand();
+      case "watch" -> new WatchCommand();
+      case "lease" -> new LeaseCommand();
+      case "lock" -> new LockCommand();
+      case "elect" -> new ElectCommand();
+      case "compact" -> new CompactCommand();
+      case "blob" -> new BlobCommand();
+      case "bucket" -> new BucketCommand();
+      case "volume" -> new VolumeCommand();
+      case "mount" -> new MountCommand();
+      case "umount" -> new UmountCommand();
+      case "backup" -> new BackupCommand();
+      case "standby" -> new StandbyCommand();
+      case "snapshot" -> new SnapshotCommand();
+      case "cluster" -> new ClusterCommand();
+      case "scrub" -> new ScrubCommand();
+      case "webhook" -> new WebhooksCommand();
+      case "user" -> new UserCommand();
+      case "access-key" -> new AccessKeyCommand();
+      case "role" -> new RoleCommand();
+      case "auth" -> new AuthCommand();
+      case "doctor" -> new DoctorCommand();
+      case "volume-plugin" -> new VolumePluginCommand();
+      case "csi" -> new CsiCommand();
+      case "bench" -> new BenchCommand();
+      case "completion" -> new CompletionCommand();
+      case "version" -> new VersionCommand();
+      default -> null;
+    };
+  }
+
+  /** The client's subcommand with this name, if it can run without the others; otherwise null. */
+  @Internal
+  public static @Nullable Object standaloneCommand(String name) {
+    return name.equals("completion") ? null : command(name);
   }
 
   /** Runs the program and ends the process with the exit code. */

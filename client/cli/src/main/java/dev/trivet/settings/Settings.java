@@ -41,6 +41,22 @@ public final class Settings implements IDefaultValueProvider {
           "TRIVET_LOCK_TOKEN");
 
   /**
+   * The options that most commands share. A server's file sets some for every command, and finding
+   * them among all commands would take longer than most run.
+   */
+  static final Set<String> COMMON =
+      Set.of(
+          "endpoints",
+          "timeout",
+          "user",
+          "password",
+          "password-file",
+          "cacert",
+          "cert",
+          "key",
+          "output");
+
+  /**
    * Variables of the stack files, and those that container engines set for a service named trivet.
    */
   private static final Pattern FOREIGN =
@@ -120,6 +136,9 @@ public final class Settings implements IDefaultValueProvider {
 
   private void requireKnown(CommandLine commandLine, Supplier<CommandLine> all) {
     Map<String, String> known = SettingNames.all(commandLine);
+    for (String key : COMMON) {
+      known.put(key, SettingNames.variable(key));
+    }
     if (!unknownKeys(known).isEmpty() || !unknownVariables(known).isEmpty()) {
       known = SettingNames.all(all.get());
     }

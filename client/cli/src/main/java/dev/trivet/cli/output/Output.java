@@ -28,9 +28,6 @@ public class Output {
     value
   }
 
-  private final JsonFormat.Printer json =
-      JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
@@ -75,7 +72,11 @@ public class Output {
 
   public void message(MessageOrBuilder message) {
     try {
-      String text = json.print(message);
+      String text =
+          JsonFormat.printer()
+              .preservingProtoFieldNames()
+              .omittingInsignificantWhitespace()
+              .print(message);
       if (format == Format.yaml) {
         if (hasPrinted) {
           line("---");
