@@ -39,7 +39,7 @@ services:
       # Each start makes a backup.
       restart_policy: {condition: any, delay: 60s}
       resources:
-        limits: {memory: 512M}
+        limits: {memory: 256M}
 
 secrets:
   authority:

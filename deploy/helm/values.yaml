@@ -129,7 +129,7 @@ backup:
   keep: {last: 4, daily: 7, weekly: 4}
   resources:
     requests: {memory: 128Mi}
-    limits: {memory: 512Mi}
+    limits: {memory: 256Mi}
 
 # Needs the Prometheus operator.
 serviceMonitor:

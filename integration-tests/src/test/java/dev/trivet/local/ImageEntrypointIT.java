@@ -95,6 +95,20 @@ final class ImageEntrypointIT {
   }
 
   @Test
+  void aBackupWithLittleMemoryLeavesRoomForTheJvm() throws Exception {
+    assertThat(runLimited("memory.max", "" + (256 << 20), "", "backup"))
+        .contains("-XX:MaxHeapSize=" + (112 << 20) + " ")
+        .doesNotContain("AOTCache");
+  }
+
+  /** As the command on a swarm's server does. */
+  @Test
+  void aClassArchiveReplacesTheAotCache() throws Exception {
+    assertThat(run("-XX:SharedArchiveFile=absent.jsa @" + home + "/jvm/archived.args", "version"))
+        .containsPattern("(?m)^trivet ");
+  }
+
+  @Test
   void anExplicitSizeWinsOverTheLimit() throws Exception {
     assertThat(runLimited("memory.max", "" + (1 << 30), "-Xmx300m", "serve"))
         .contains("-XX:MaxHeapSize=" + (300 << 20));

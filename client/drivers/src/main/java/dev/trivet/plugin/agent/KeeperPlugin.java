@@ -100,6 +100,7 @@ final class KeeperPlugin {
          "network":{"type":"none"},
          "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-Xint",
           "-XX:+UseCompactObjectHeaders","-XX:TrimNativeHeapInterval=30000","-XX:SharedArchiveFile=%s",
+          "-XX:+UnlockDiagnosticVMOptions","-XX:ArchiveRelocationMode=0",
           "-Xmn1m","-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
           "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
          "mounts":[

@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 public final class RepositoryServices {
   private static final String LABEL = "dev.trivet.repository-service";
   private static final String ENDPOINTS = "TRIVET_ENDPOINTS";
-  private static final long MEMORY_BYTES = 512L << 20;
+  private static final long BACKUP_MEMORY_BYTES = 256L << 20;
+  private static final long STANDBY_MEMORY_BYTES = 512L << 20;
 
   /** What a service does. */
   public enum Kind {
@@ -128,6 +129,7 @@ public final class RepositoryServices {
   }
 
   private static Service template(Kind kind) {
+    long memoryBytes = kind == Kind.BACKUP ? BACKUP_MEMORY_BYTES : STANDBY_MEMORY_BYTES;
     Json spec =
         Json.object()
             .put("Name", kind.serviceName)
@@ -138,7 +140,7 @@ public final class RepositoryServices {
         .put("ContainerSpec", Map.of("Env", List.of("TRIVET_TIMEOUT=60")))
         // It listens on no port, and reaches the repository as its server does.
         .put("Networks", List.of(Map.of("Target", "host")))
-        .put("Resources", Map.of("Limits", Map.of("MemoryBytes", MEMORY_BYTES)))
+        .put("Resources", Map.of("Limits", Map.of("MemoryBytes", memoryBytes)))
         .put(
             "RestartPolicy",
             Map.of("Condition", kind.restart, "Delay", Duration.ofMinutes(1).toNanos()))
