@@ -55,7 +55,8 @@ final class StarvedNodeIT {
     TestCertificates certificates = new TestCertificates(directory, "ca").sign("node");
     List<String> tls =
         List.of("--cert=" + certificates.certificate("node"), "--key=" + certificates.key("node"));
-    ControlGroup group = ControlGroup.create("starved", ControlGroup.Resource.CPU, 100);
+    ControlGroup group =
+        ControlGroup.create("starved-" + directory.getFileName(), ControlGroup.Resource.CPU, 100);
     NodeProcess.Addresses addresses = NodeProcess.Addresses.free();
     NodeProcess n1 = node("n1", NodeProcess.Addresses.free(), List.of());
     NodeProcess n2 = node("n2", NodeProcess.Addresses.free(), List.of());
