@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Empties the extents that hold deleted data beside live data. A regular round takes only those
  * whose first deletion is six days old, so however much is deleted, it copies a byte at most once
  * in that time. A round that an operator has requested takes all.
+ *
+ * <p>Regular rounds run every six hours. Apply records the time of the first deletion in the
+ * extent's row.
  */
 final class Eraser {
   static final Duration DELAY = Duration.ofDays(6);

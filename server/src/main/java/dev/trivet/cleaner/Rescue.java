@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Moves what can still be read out of the extents that have no intact copy, so that it is
  * replicated again and only lost data is left in them.
+ *
+ * <p>A round starts within seconds after a read or a scrub has found the damage. Slices that need a
+ * bad block stay.
  */
 final class Rescue {
   private static final Duration POLL = Duration.ofSeconds(10);

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * about to go, and a fixed number of recent results. Reading an extent again, or applying the
  * command that names a new one, therefore needs no system call.
  *
+ * <p>A node caches 16,384 recent results, and lists a partition's directory to check many ids at
+ * once.
+ *
  * <p>Thread-safe. The lock is never held during I/O.
  */
 final class ExtentIndex {

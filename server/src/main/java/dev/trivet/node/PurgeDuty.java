@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A run rewrites the store's tables of content, wipes the journal's segments, and then has the
  * earlier log and checkpoints removed. A restart begins it again. Confined to the duty's thread,
  * except for {@link #addTo}.
+ *
+ * <p>Ratis closes a log segment only when it is full, so the node of a quiet cluster fills it with
+ * commands that have no effect.
  */
 final class PurgeDuty implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofDays(6);

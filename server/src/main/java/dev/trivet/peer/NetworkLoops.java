@@ -13,6 +13,8 @@ import io.netty.util.concurrent.EventExecutor;
  * other at every step.
  *
  * <p>Nothing that blocks may run on them.
+ *
+ * <p>There is one loop for each two cores.
  */
 public final class NetworkLoops {
   // The other half of the cores is left for the log, the state machine and blocking calls.

@@ -11,6 +11,8 @@ import org.rocksdb.RocksDB;
  * Loads RocksDB's native library. A distribution has it unpacked in {@code native} next to the jar.
  * Otherwise RocksDB unpacks 15 MB into the temporary directory at every start, and a killed process
  * leaves them there.
+ *
+ * <p>A node loads it while its arguments are parsed.
  */
 public final class NativeLibrary {
   private static final String JAR = "rocksdbjni-";

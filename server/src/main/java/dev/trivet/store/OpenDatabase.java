@@ -46,7 +46,12 @@ import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An open RocksDB instance with all its native objects. Closing frees them in order. */
+/**
+ * An open RocksDB instance with all its native objects. Closing frees them in order.
+ *
+ * <p>The filters and indexes of the tables of files and objects are partitioned. They outgrow the
+ * cache, and a miss then reads 4 KiB instead of a whole file's filter.
+ */
 final class OpenDatabase implements OpenTables {
   private static final Logger LOG = LoggerFactory.getLogger(OpenDatabase.class);
 

@@ -23,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>Many tables are rewritten entirely before their old files are deleted, so a table is only
  * started if the disk has room for its live rows. RocksDB cannot estimate their size if most rows
  * were deleted; the rows are then counted.
+ *
+ * <p>{@link Store#reclaim()} allows half of the free space, so that it cannot fill the disk.
  */
 final class Reclaimer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);

@@ -300,6 +300,22 @@ public final class Blobs {
    * Changes keys and objects atomically, under conditions on both. Watches and key permissions work
    * as for a transaction of keys alone.
    *
+   * <p>If every compare and condition holds, the success operations and the blob operations are
+   * applied together; otherwise only the failure operations are. If an operation fails, nothing is
+   * applied. A blob operation is a put of up to 64 KiB, a copy, a deletion, or the completion of an
+   * upload. A transaction has at most 128 of them, and 128 conditions.
+   *
+   * <pre>{@code
+   * ObjectTransaction.Builder publish = ObjectTransaction.newBuilder();
+   * publish.getKeysBuilder().addSuccessBuilder().getRequestPutBuilder()
+   *     .setKey(ByteString.copyFromUtf8("/backups/latest"))
+   *     .setValue(ByteString.copyFromUtf8("db.tar"));
+   * publish.addConditionsBuilder().setBucket("backups").setKey("db.tar")
+   *     .getConditionsBuilder().addIfNoneMatch("*");
+   * publish.addOperationsBuilder().setCompleteUpload(MultipartUploads.completion(upload, parts));
+   * boolean isPublished = client.blobs().transact(publish.build()).getSucceeded();
+   * }</pre>
+   *
    * @return {@code succeeded} is false if a condition did not hold
    */
   public TransactionResult transact(ObjectTransaction request) {

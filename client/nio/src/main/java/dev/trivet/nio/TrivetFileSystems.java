@@ -23,6 +23,39 @@ import java.util.Map;
  *
  * <p>{@link java.nio.file.FileSystems#newFileSystem(java.net.URI, Map)} opens one without a client,
  * from a URI such as {@code trivet://data@host1:2379,host2:2379/}.
+ *
+ * <h2>When the session ends</h2>
+ *
+ * <p>A new session follows one that has ended, and all paths keep working. Only what was lost
+ * fails, with the cause {@code SESSION_EXPIRED}:
+ *
+ * <ul>
+ *   <li>A running read is repeated. A running change fails if it had begun, and may have taken
+ *       effect.
+ *   <li>Changes that were not durable may be lost. The next force of a directory fails once, and so
+ *       does that of each thread that had changed something. Otherwise closing the file system
+ *       fails.
+ *   <li>The writing channels of a file with lost writes fail for good. If none has reported the
+ *       loss, the next force, rename or link of the file fails once.
+ *   <li>A lock is invalid, and its channel fails for good. If the thread that took it has not
+ *       noticed, its next change fails.
+ *   <li>Other channels continue, unless their file was removed. On an exclusive volume, a writing
+ *       channel also fails if another mount has changed its file.
+ *   <li>A watch key reports {@code OVERFLOW} and continues.
+ * </ul>
+ *
+ * <h2>Timeouts and interrupts</h2>
+ *
+ * <p>When the timeout passes, a call throws a {@code FileSystemException}, whose cause is a {@code
+ * TrivetException} with {@code DEADLINE_EXCEEDED}. An interrupted call throws {@code
+ * InterruptedIOException}, unless it finishes within a second. A {@code FileChannel} closes and
+ * throws {@code ClosedByInterruptException}. Closing the file system ignores interrupts.
+ *
+ * <h2>Watches</h2>
+ *
+ * <p>To report {@code ENTRY_MODIFY}, a watch service keeps the directory's names in memory. If they
+ * need more than a sixteenth of the heap, it reports {@code OVERFLOW} instead, as it does after 512
+ * unread events of one key.
  */
 public final class TrivetFileSystems {
   private TrivetFileSystems() {}
@@ -42,8 +75,9 @@ public final class TrivetFileSystems {
    *   <li>{@code wait}: how long to wait for a volume that is mounted elsewhere. The default is 20
    *       seconds, which outlasts the session of a process that has died.
    *   <li>{@code uid} and {@code gid}: the owner of new files. The default is their directory's.
-   *   <li>{@code umask}: an {@code Integer} or an octal text. The default is {@code 022}.
-   *   <li>{@code holder}: what operators see as the volume's user.
+   *   <li>{@code umask}: an {@code Integer} or an octal text. The default is {@code 022}. It does
+   *       not apply in a directory with a default ACL.
+   *   <li>{@code holder}: what operators see as the volume's user. The default is the process ID.
    *   <li>{@code reopen}: whether a new session follows one that has ended, as it can while the
    *       process is frozen. The default is true.
    * </ul>

@@ -18,6 +18,10 @@ import org.slf4j.LoggerFactory;
  * Allocating and writing back cached pages costs more CPU time than all else that a replica does
  * with the bytes. Nothing is durable before the caller syncs the file.
  *
+ * <p>A replica writes one chunk of 1 MiB while the next arrives in its socket, and syncs in the
+ * background every 8 MiB. Extents under 1 MiB, chunks on the heap and clusters below feature level
+ * 7 use the page cache.
+ *
  * <p>Used by one thread at a time.
  */
 public final class DirectWriter implements AutoCloseable {

@@ -12,6 +12,9 @@ import java.util.concurrent.Semaphore;
  * Runs a limited number of disk operations at once, on platform threads; further callers wait. A
  * virtual thread would keep its carrier during file I/O, so that two slow reads would stall every
  * request on two cores. Thread-safe.
+ *
+ * <p>Extent files are opened, synced and written in bulk here. Reads stay on their thread, because
+ * a switch for each piece slows large downloads.
  */
 public final class DiskThreads {
   /** Bounded by the limits of the instances. Idle threads end after a minute. */

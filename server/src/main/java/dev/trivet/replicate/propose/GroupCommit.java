@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Entries are built on one event loop, after it has read all pending input. {@link #propose} is
  * thread-safe, and wakes no other thread when it is called from that event loop.
+ *
+ * <p>Two small entries in flight would lower the throughput by a quarter to a third.
  */
 public final class GroupCommit implements AutoCloseable {
   /** Passes a batch to Raft. The future completes with Raft's response, or fails with its error. */

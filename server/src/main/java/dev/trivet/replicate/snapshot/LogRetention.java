@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * restarts catches up from the log instead of receiving the whole store. Older ones go to the
  * {@link LogArchive} while a member needs them.
  *
+ * <p>By default the log of the last ten minutes stays, up to 256 MiB, 65,536 entries and 1/32 of
+ * the disk. On a full disk it is purged.
+ *
  * <p>Confined to the apply thread, except for {@link #purgeAllOnce} and {@link #giveUp}.
  */
 public final class LogRetention {

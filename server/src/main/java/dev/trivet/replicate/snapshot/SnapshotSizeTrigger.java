@@ -13,6 +13,9 @@ import org.apache.ratis.server.RaftServer;
  * Requests a snapshot when the log since the last one has reached a size or an age. Ratis can only
  * count entries, which says little about disk space or the time of a replay.
  *
+ * <p>By default that is after 128 MiB or ten minutes, which bounds the replay after a crash, while
+ * the apply thread rarely waits for a flush.
+ *
  * <p>Confined to the apply thread, except for {@link #follow} and {@link #renew}.
  */
 public final class SnapshotSizeTrigger {

@@ -10,6 +10,8 @@ import java.util.function.LongSupplier;
  * follows soon. Each update wakes the follower's apply thread, which costs more than applying one
  * more entry, so updates are batched while the follower has no waiters.
  *
+ * <p>The index is also sent separately if writes are rare, or if a follower needs it for a read.
+ *
  * <p>Confined to the thread that is sending, except for {@link #ask} and {@link #answered}.
  */
 final class CommitIndexNotifier {

@@ -20,6 +20,8 @@ import java.util.Arrays;
  *
  * <p>The list of revisions is read from its beginning and has all the information needed, so no
  * version has to be read.
+ *
+ * <p>The leader proposes steps for 100 ms in every 300.
  */
 public final class Compaction {
   /** The number of changes that one step processes. */

@@ -15,7 +15,12 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a {@link TransferStep}. On an exception the caller must roll back. */
+/**
+ * Applies a {@link TransferStep}. On an exception the caller must roll back.
+ *
+ * <p>An imported version is accepted only if the key's latest one is still the one that the import
+ * saw.
+ */
 @Internal
 public final class TransferSteps {
   private static final int MAX_TOKEN_CHARS = 128;

@@ -38,6 +38,15 @@ import java.util.List;
  * Uploads an object in up to 10,000 parts, of which all but the last have at least 5 MiB. An upload
  * keeps its parts until it is completed or aborted. All methods block, are thread-safe, and throw
  * {@link TrivetException}.
+ *
+ * <pre>{@code
+ * MultipartUploads uploads = client.blobs().uploads();
+ * UploadName upload =
+ *     uploads.create(CreateUpload.newBuilder().setBucket("backups").setKey("db.tar").build());
+ * Part first = uploads.putPart(upload, 1, () -> Files.newInputStream(Path.of("db.tar.1")));
+ * Part second = uploads.putPart(upload, 2, () -> Files.newInputStream(Path.of("db.tar.2")));
+ * uploads.complete(upload, List.of(first, second));
+ * }</pre>
  */
 public final class MultipartUploads {
   private static final int MESSAGE_BYTES = 256 << 10;

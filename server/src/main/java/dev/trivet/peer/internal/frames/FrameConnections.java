@@ -22,7 +22,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Authenticates the framed connections of a port, and owns their threads. Thread-safe. */
+/**
+ * Authenticates the framed connections of a port, and owns their threads. Thread-safe.
+ *
+ * <p>A connection's credential is checked again when users or roles change, and every 250 ms while
+ * requests arrive.
+ */
 public final class FrameConnections {
   private static final Logger LOG = LoggerFactory.getLogger(FrameConnections.class);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * small objects of that time for packing.
  *
  * <p>Invariant: while the backfill has a position, exactly the rows before it are indexed.
+ *
+ * <p>The leader takes steps of 1,000 rows, which pause while a member's disk is nearly full. Until
+ * they end, no blob is packed, a snapshot's deletion reads all saved rows of its volume, and a pass
+ * of the cleaner reads all slices once for each 65,536 extents.
  */
 public final class IndexBackfill {
   private static final byte[] POSITION = "space-backfill".getBytes(US_ASCII);

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Keeps the index in step with a batch. Every batch that changes slices or saved rows needs one.
  * Only a command's net change of a row reaches the index, so overwriting an inline page again costs
  * nothing there, and neither does a command that is rolled back.
+ *
+ * <p>The index's keys are written without a look-up, and live bytes are counted in the extent's own
+ * row.
  */
 public final class IndexUpdater {
   private final Batch rows;
