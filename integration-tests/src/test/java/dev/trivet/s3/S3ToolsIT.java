@@ -50,7 +50,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 @Tag("system")
 final class S3ToolsIT {
   private static final Path SCRIPTS = Path.of("src/test/resources/s3").toAbsolutePath();
-  private static final Path HOW_TO = Path.of("../docs/how-to/s3.md");
+  private static final Path FUNCTION = Path.of("../client/examples/python/sort_words.py");
   private static final int PART_BYTES = 5 << 20;
 
   private final Path directory;
@@ -171,8 +171,7 @@ final class S3ToolsIT {
 
   @Test
   void theFunctionInTheManualProcessesAnObjectOnce() throws Exception {
-    String script = Files.readString(HOW_TO).split("```python\n", -1)[1].split("```", -1)[0];
-    String file = Files.writeString(directory.resolve("count.py"), script).toString();
+    String file = FUNCTION.toAbsolutePath().toString();
     try (S3Client s3 = sdk(0);
         TrivetClient client = TestClients.builder(cluster.endpoints()).user("app", "p").connect()) {
       s3.createBucket(b -> b.bucket("texts"));
