@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -22,6 +23,14 @@ final class CliReference {
   private static final Set<String> GLOBAL = Set.of("--help", "--config", "--output");
   private static final String EXAMPLE = "Example: ";
 
+  /** Older forms of bucket commands. Their sections only name the current one. */
+  private static final Map<String, String> SUCCESSORS =
+      Map.of(
+          "trivet blob mb", "create",
+          "trivet blob rb", "rm",
+          "trivet blob update", "update",
+          "trivet blob chown", "update");
+
   /**
    * Options that many commands share are described once. A group is the mixin that has this option.
    */
@@ -34,6 +43,7 @@ final class CliReference {
       return command.mixins().values().stream()
           .filter(mixin -> !(mixin.userObject() instanceof Connection))
           .filter(mixin -> mixin.optionsMap().containsKey(option))
+          .filter(mixin -> !connectionOptions(mixin).contains(mixin.findOption(option)))
           .flatMap(mixin -> mixin.options().stream())
           .toList();
     }
@@ -42,6 +52,7 @@ final class CliReference {
   private static final List<OptionGroup> GROUPS =
       List.of(
           new OptionGroup("Swarm options", "--docker-host"),
+          new OptionGroup("Login options", "--password-file"),
           new OptionGroup("Repository options", "--repo"),
           new OptionGroup("S3 key options", "--access-key-id"),
           new OptionGroup("Retention options", "--keep-daily"));
@@ -113,6 +124,15 @@ final class CliReference {
     page.append(escape(String.join(" ", spec.usageMessage().description()))).append('\n');
     if (spec.aliases().length > 0) {
       page.append("\nAlias: `").append(String.join("`, `", spec.aliases())).append("`.\n");
+    }
+    String successor = SUCCESSORS.get(spec.qualifiedName());
+    if (successor != null) {
+      page.append("\nSee [`trivet bucket %1$s`](#trivet-bucket-%1$s).\n".formatted(successor));
+      return;
+    }
+    if (spec.qualifiedName().startsWith("trivet bench ")) {
+      page.append("\nIts `--help` lists the options.\n");
+      return;
     }
     List<String> footer =
         Stream.of(spec.usageMessage().footer()).filter(line -> !line.isBlank()).toList();
