@@ -43,6 +43,7 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       BackupCreateCommand.class,
       BackupRestoreCommand.class,
+      BackupDefinitionsCommand.class,
       BackupExpectCommand.class
     },
     synopsisSubcommandLabel = "COMMAND")

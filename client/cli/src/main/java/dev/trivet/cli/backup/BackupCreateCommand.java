@@ -56,6 +56,7 @@ final class BackupCreateCommand implements Callable<Integer> {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
   @Mixin private final RetentionOptions keep = new RetentionOptions();
+  @Mixin private final DefinitionsOption definitions = new DefinitionsOption();
 
   @Option(
       names = "--every",
@@ -79,6 +80,7 @@ final class BackupCreateCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     Retention retention = keep.retention();
+    definitions.check();
     if (every == null) {
       if (verifyEvery != null) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -152,7 +154,7 @@ final class BackupCreateCommand implements Callable<Integer> {
               storage,
               repo.options(progress),
               isOffsite,
-              _ -> Definitions.getDefaultInstance());
+              repository -> definitions.read(client, connection.endpoints(), repository));
     }
     output.show(
         () -> backup, () -> List.of(backup.getId()), () -> output.line(describe(backup, storage)));

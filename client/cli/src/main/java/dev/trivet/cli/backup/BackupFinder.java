@@ -110,6 +110,33 @@ final class BackupFinder {
     return last;
   }
 
+  /**
+   * The named backup, or else the newest that has something.
+   *
+   * @param what completes "no backup has ..."
+   */
+  BackupSummary with(String argument, String what, Predicate<BackupSummary> has) {
+    BackupSummary named = isNamed(argument) ? repository.summary(idOf(argument)) : null;
+    if (named != null && has.test(named)) {
+      return named;
+    }
+    BackupSummary last = newest(has);
+    if (last == null) {
+      throw new CommandFailure(
+          ErrorCode.BACKUP_NOT_FOUND.exception("no backup has " + what),
+          "'trivet backup ls ID' and 'trivet backup definitions ID' show what a backup has");
+    }
+    if (named != null) {
+      throw new CommandFailure(
+          ErrorCode.BACKUP_NOT_FOUND.exception("backup " + named.getId() + " lacks " + what),
+          "use backup " + last.getId() + ", the last suitable one");
+    }
+    if (!last.equals(repository.backups().getBackupsList().getLast())) {
+      repository.progress().note("later backups lack " + what + "; using " + last.getId());
+    }
+    return last;
+  }
+
   /** The ID of the same cluster's last earlier backup that lacks nothing; null if there is none. */
   @Nullable String lastComplete(BackupSummary incomplete) {
     return repository.backups().getBackupsList().reversed().stream()

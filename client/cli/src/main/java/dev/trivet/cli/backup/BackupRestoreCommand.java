@@ -97,6 +97,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       output.show(() -> report, () -> List.of(report.getBackupId()), () -> print(report, target));
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
         bump.warnIfAbsent(output);
+        hintAtDefinitions(repository.summary(report.getBackupId()));
       }
       if (report.getUnusableAccessKeys() > 0) {
         output.hint(
@@ -105,6 +106,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
       }
       requireComplete(report, repository);
       return 0;
+    }
+  }
+
+  /** A copy of a cluster must not send the original's heartbeat, or run its services unasked. */
+  private void hintAtDefinitions(BackupSummary backup) {
+    if (backup.getServices() > 0) {
+      output.hint("to create its services: trivet swarm redeploy --backup " + backup.getId());
+    }
+    if (backup.getWebhooks() > 0) {
+      output.hint(
+          "to set its webhooks: trivet backup definitions --restore-webhooks " + backup.getId());
     }
   }
 

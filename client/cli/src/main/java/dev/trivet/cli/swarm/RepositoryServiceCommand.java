@@ -10,8 +10,10 @@ import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.RepositoryServices;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
 import dev.trivet.swarm.internal.operations.RepositorySetup;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -90,13 +92,23 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
 
     @Mixin private final RetentionOptions keep = new RetentionOptions();
 
+    @Option(names = "--no-stacks", description = "Save no stacks, and mount no Docker socket.")
+    private boolean omitsStacks;
+
     Backup() {
       super(Kind.BACKUP);
     }
 
     @Override
     ServiceCommand command(ServiceCommands factory) {
-      return factory.backup(every, verifyEvery, keep);
+      ServiceCommand command = factory.backup(every, verifyEvery, keep);
+      // Only an encrypted repository gets the stacks.
+      if (omitsStacks || !command.files().containsKey("repo-key-file")) {
+        return command;
+      }
+      List<String> arguments = new ArrayList<>(command.arguments());
+      arguments.add(RepositoryServices.READS_STACKS);
+      return new ServiceCommand(arguments, command.files());
     }
   }
 

@@ -10,10 +10,13 @@ import picocli.CommandLine.Command;
     subcommands = {
       SwarmInstallCommand.class,
       SwarmStatusCommand.class,
+      SwarmLoginCommand.class,
       SwarmAdoptCommand.class,
       SwarmDrillCommand.class,
       SwarmUpgradeCommand.class,
       RepositoryServiceCommand.Backup.class,
+      SwarmRestoreCommand.class,
+      SwarmRedeployCommand.class,
       RepositoryServiceCommand.Standby.class,
       SwarmMaintenanceCommand.class,
       SwarmMoveDataCommand.class,

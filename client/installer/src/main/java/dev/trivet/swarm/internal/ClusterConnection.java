@@ -49,6 +49,20 @@ public final class ClusterConnection implements AutoCloseable {
     Optional.ofNullable(session.options().login()).ifPresent(logins::add);
   }
 
+  /** Connects to the cluster of the session's swarm, as root. */
+  public static ClusterConnection loggedIn(SwarmSession session) {
+    Deployment deployment = Deployment.require(session);
+    ClusterConnection cluster =
+        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment));
+    try {
+      var _ = cluster.logIn();
+      return cluster;
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
   public TrivetClient client() {
     if (client == null) {
       TrivetClient.Builder builder = TrivetClient.builder(endpoints).deadline(TIMEOUT);

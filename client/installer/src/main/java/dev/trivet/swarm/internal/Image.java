@@ -146,7 +146,7 @@ public record Image(String name, String reference) {
    * This image if the daemon has or can pull it, or else another of Trivet's, for a helper that
    * needs only busybox.
    */
-  String orAnyOn(Daemon daemon) {
+  public String orAnyOn(Daemon daemon) {
     return nameOn(daemon)
         .or(
             () ->

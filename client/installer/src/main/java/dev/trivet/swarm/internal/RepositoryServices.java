@@ -21,6 +21,12 @@ import java.util.stream.Stream;
  * has none.
  */
 public final class RepositoryServices {
+  private static final String SOCKET = "/var/run/docker.sock";
+
+  /** A command with this argument runs on a manager, and gets its Docker socket. */
+  public static final String READS_STACKS = "--stacks-from=unix://" + SOCKET;
+
+  private static final String ON_MANAGER = "node.role==manager";
   private static final String LABEL = "dev.trivet.repository-service";
   private static final String ENDPOINTS = "TRIVET_ENDPOINTS";
   private static final long BACKUP_MEMORY_BYTES = 256L << 20;
@@ -100,6 +106,7 @@ public final class RepositoryServices {
           service.container().put("Args", arguments).put("Secrets", mounts);
           service.setImage(target.node().imageName(), target.node().image());
           service.setVariable(ENDPOINTS, target.endpoints());
+          setDockerAccess(service, command.contains(READS_STACKS));
         };
     changes.accept(
         "deploy the service " + kind.serviceName,
@@ -113,6 +120,23 @@ public final class RepositoryServices {
           }
         });
     removeSecrets(kind, secrets.values());
+  }
+
+  private static void setDockerAccess(Service service, boolean isNeeded) {
+    List<Json> mounts = new ArrayList<>(service.container().list("Mounts"));
+    boolean wasGiven = mounts.removeIf(mount -> mount.text("Target").equals(SOCKET));
+    if (isNeeded == wasGiven) {
+      return;
+    }
+    Json placement = service.json().child("Spec", "TaskTemplate", "Placement");
+    List<String> constraints = new ArrayList<>(placement.texts("Constraints"));
+    constraints.remove(ON_MANAGER);
+    if (isNeeded) {
+      mounts.add(Json.of(Map.of("Type", "bind", "Source", SOCKET, "Target", SOCKET)));
+      constraints.add(ON_MANAGER);
+    }
+    service.container().put("Mounts", mounts);
+    placement.put("Constraints", constraints);
   }
 
   /** A secret cannot change, so each deployment has new ones. Returns their names by option. */

@@ -73,6 +73,31 @@ final class RepositoryServicesTest {
   }
 
   @Test
+  void onlyAServiceThatSavesTheStacksHasDockersSocketAndItsOtherConstraintsStay() {
+    deploy("--every=1h");
+    assertThat(service().container().list("Mounts")).isEmpty();
+    services.update(
+        service ->
+            service
+                .json()
+                .child("Spec", "TaskTemplate", "Placement")
+                .put("Constraints", List.of("node.hostname!=a")));
+
+    deploy(RepositoryServices.READS_STACKS);
+    deploy(RepositoryServices.READS_STACKS);
+    assertThat(service().container().list("Mounts"))
+        .extracting(mount -> mount.text("Source"))
+        .containsExactly("/var/run/docker.sock");
+    assertThat(service().json().texts("Spec", "TaskTemplate", "Placement", "Constraints"))
+        .containsExactly("node.hostname!=a", "node.role==manager");
+
+    deploy("--every=1h");
+    assertThat(service().container().list("Mounts")).isEmpty();
+    assertThat(service().json().texts("Spec", "TaskTemplate", "Placement", "Constraints"))
+        .containsExactly("node.hostname!=a");
+  }
+
+  @Test
   void anOperatorsServiceOfTheSameNameIsNeverChanged() {
     var _ = session.swarm().create(Json.parse(NODE).at("Spec").put("Name", "trivet-backups"));
     Map<String, Json> before = Map.copyOf(manager.objects);

@@ -37,8 +37,9 @@ final class AdoptionIT {
     ForeignProgram.COMPOSE_1.require();
     ForeignProgram.SETFACL.require();
     Path compose = ForeignProgram.COMPOSE.require().toRealPath();
-    started = new OneServer(directory);
-    started.start(compose);
+    started = new OneServer(directory, 66);
+    started.start();
+    started.shell("ln -sf " + compose + " /usr/local/bin/docker-compose");
   }
 
   @AfterAll

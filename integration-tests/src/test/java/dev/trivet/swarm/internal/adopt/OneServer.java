@@ -22,12 +22,15 @@ final class OneServer {
   private static final Path LAB = Path.of("../chaos-tests/swarm/swarm-lab").toAbsolutePath();
 
   private final Path directory;
+  private final int number;
 
-  OneServer(Path directory) {
+  /** Tests that may run at the same time need different numbers, from 66 to 69. */
+  OneServer(Path directory, int number) {
     this.directory = directory;
+    this.number = number;
   }
 
-  void start(Path compose) throws IOException {
+  void start() throws IOException {
     String java =
         LocalCluster.java(List.of("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory))
             .stream()
@@ -40,7 +43,6 @@ final class OneServer {
     shell(
         """
         install %s/trivet /usr/local/bin/trivet
-        ln -sf %s /usr/local/bin/docker-compose
         for name in secret root volumes; do head -c 32 /dev/urandom | base64 >$name; done
         trivet serve --name n1 --data node --secret secret --root-password-file root --client 127.0.0.1:2379 \\
           --raft 127.0.0.1:2380 --peer 127.0.0.1:2381 --initial-cluster n1=127.0.0.1:2380/127.0.0.1:2381/127.0.0.1:2379 >node.log 2>&1 &
@@ -51,13 +53,13 @@ final class OneServer {
         until trivet user add volumes --new-password-file volumes; do cat node.log; kill -0 $!; done
         trivet volume-plugin --user volumes --password-file volumes >driver.log 2>&1 &
         until docker volume create -d trivet probe; do cat driver.log; kill -0 $!; sleep 1; done
-        docker swarm init --advertise-addr 10.66.0.1
+        docker swarm init --advertise-addr 10.%d.0.1
         docker secret create trivet-root-1 root
         for i in 1 2 3; do
           docker service create -d --no-resolve-image --replicas 0 --name trivet_node-$i -e TRIVET_HOST=127.0.0.1 "$(docker images -q --no-trunc box)"
         done
         """
-            .formatted(directory, compose));
+            .formatted(directory, number));
   }
 
   void stop() {
@@ -89,9 +91,9 @@ final class OneServer {
             directory,
             Map.of(
                 "LAB_NAME",
-                "trad",
+                "trad" + number,
                 "LAB_NET",
-                "10.66.0",
+                "10." + number + ".0",
                 "LAB_NODES",
                 "1",
                 "LAB_DIR",

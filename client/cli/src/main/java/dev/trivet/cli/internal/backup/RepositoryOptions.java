@@ -45,7 +45,7 @@ public final class RepositoryOptions {
   @Option(
       names = "--repo",
       paramLabel = "LOCATION",
-      description = "Required: DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
+      description = "The repository: DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
   private String location = "";
 
   @Option(
@@ -78,6 +78,10 @@ public final class RepositoryOptions {
 
   /** A storage is created before the progress of its repository, but writes only afterwards. */
   private volatile Consumer<String> notes = _ -> {};
+
+  public boolean isGiven() {
+    return !InputText.trim(location).isEmpty();
+  }
 
   /** The caller closes it. */
   public Storage storage(S3KeyOptions accessKey) {

@@ -79,6 +79,14 @@ public final class Pin {
     }
   }
 
+  /** Makes a copy of a service's spec what it was before any drill. */
+  public static void removeFrom(Json spec) {
+    undo(spec);
+    if (spec.has("Labels", LABEL)) {
+      spec.at("Labels").remove(LABEL);
+    }
+  }
+
   private static void undo(Json spec) {
     if (!spec.text("Labels", LABEL).startsWith("{")) {
       return;

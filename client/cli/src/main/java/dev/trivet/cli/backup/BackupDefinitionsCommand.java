@@ -1,0 +1,138 @@
+package dev.trivet.cli.backup;
+
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.TerminalProgress;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.internal.definitions.Definitions;
+import dev.trivet.proto.internal.definitions.SavedService;
+import dev.trivet.proto.webhooks.ExportedWebhook;
+import dev.trivet.proto.webhooks.Webhook;
+import dev.trivet.swarm.internal.restore.SwarmDefinitions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "definitions",
+    description = "List a backup's services and webhooks, and the swarm secrets that it lacks.",
+    footer = {
+      "-o json prints the services' variables too. 'trivet swarm redeploy' creates the services.",
+      "Example: trivet backup definitions --repo /mnt/backups --restore-webhooks"
+    })
+final class BackupDefinitionsCommand implements Callable<Integer> {
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+  @Mixin private final RepositoryOptions repo = new RepositoryOptions();
+  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "ID",
+      description = "An ID or its start. Default, or 'latest': the newest that has any.")
+  private String id = "";
+
+  @Option(names = "--restore-webhooks", description = "Set those that the cluster lacks.")
+  private boolean restoresWebhooks;
+
+  @Override
+  public Integer call() {
+    Definitions definitions;
+    try (Storage storage = repo.storage(accessKey);
+        TerminalProgress progress = new TerminalProgress(output)) {
+      Repository repository = Repository.open(storage, repo.options(progress));
+      BackupSummary backup =
+          new BackupFinder(repository)
+              .with(
+                  id,
+                  restoresWebhooks ? "webhooks" : "stacks or webhooks",
+                  each -> each.getWebhooks() > 0 || (!restoresWebhooks && each.getServices() > 0));
+      progress.note("backup " + backup.getId());
+      definitions = repository.openIndex(backup).definitions();
+    }
+    if (restoresWebhooks) {
+      restore(definitions.getWebhooksList());
+      return 0;
+    }
+    List<SavedService> services = definitions.getSwarm().getServicesList();
+    output.show(
+        () -> definitions,
+        () ->
+            Stream.concat(
+                    services.stream().map(each -> each.getService().getName()),
+                    definitions.getWebhooksList().stream().map(ExportedWebhook::getName))
+                .toList(),
+        () -> print(definitions));
+    Set<String> secrets = SwarmDefinitions.secretsOf(services);
+    if (!secrets.isEmpty()) {
+      output.hint(DefinitionsOption.describeLacking(secrets));
+    }
+    return 0;
+  }
+
+  private void print(Definitions definitions) {
+    Table table = new Table("KIND", "NAME", "STACK", "SECRETS");
+    for (SavedService each : definitions.getSwarm().getServicesList()) {
+      table.row(
+          "service",
+          each.getService().getName(),
+          each.getStack(),
+          String.join(",", each.getSecretsList()));
+    }
+    definitions
+        .getSwarm()
+        .getNetworksList()
+        .forEach(n -> table.row("network", n.getName(), "", ""));
+    definitions.getSwarm().getConfigsList().forEach(c -> table.row("config", c.getName(), "", ""));
+    definitions.getWebhooksList().forEach(w -> table.row("webhook", w.getName(), "", ""));
+    table.print(output);
+  }
+
+  private void restore(List<ExportedWebhook> webhooks) {
+    List<String> failures = new ArrayList<>();
+    try (TrivetClient client = connection.connect()) {
+      List<String> existing =
+          client.webhooks().list().getWebhooksList().stream()
+              .filter(webhook -> !webhook.getOrigin().isEmpty())
+              .map(Webhook::getName)
+              .toList();
+      for (ExportedWebhook webhook : webhooks) {
+        String name = webhook.getName();
+        if (existing.contains(name)) {
+          output.hint("the webhook " + name + " exists, and stays as it is");
+          continue;
+        }
+        try {
+          Webhook set = client.webhooks().setExported(webhook);
+          output.show(() -> set, () -> List.of(name), () -> output.line("set webhook " + name));
+        } catch (TrivetException e) {
+          if (e.code() != ErrorCode.CHECK_FAILED && e.code() != ErrorCode.INVALID_ARGUMENT) {
+            throw e;
+          }
+          failures.add(
+              "%s (%s): %s".formatted(name, webhook.getConfig().getOrigin(), e.getMessage()));
+        }
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw new CommandFailure(
+          ErrorCode.CHECK_FAILED.exception("cannot restore " + String.join("; ", failures)),
+          "set them with 'trivet webhook set'");
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package dev.trivet.cli.backup;
+
+import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.repository.Progress;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.internal.definitions.Definitions;
+import dev.trivet.proto.internal.definitions.SavedSwarm;
+import dev.trivet.proto.webhooks.ExportedWebhook;
+import dev.trivet.settings.OfOneCommand;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.internal.restore.SwarmDefinitions;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Option;
+
+/** The option {@code --stacks-from}, and what a backup holds besides the cluster's data. */
+final class DefinitionsOption implements OfOneCommand {
+  /** Set by the {@code trivet} command that the installer puts on a swarm's managers. */
+  private static final String WRAPPED = "trivet.image";
+
+  @Option(
+      names = "--stacks-from",
+      paramLabel = "URL",
+      description = "Save the stacks of this Docker daemon, or 'none' (default: this manager's).")
+  private String daemon = "";
+
+  /** Rejects a malformed value before any work. */
+  void check() {
+    var _ = address();
+  }
+
+  private Optional<DaemonAddress> address() {
+    String url = daemon.strip();
+    if (url.isEmpty() && System.getProperty(WRAPPED) != null) {
+      url = System.getenv().getOrDefault("DOCKER_HOST", "");
+      return url.isBlank() || url.matches("(unix|ssh)://.+")
+          ? Optional.of(DaemonAddress.parse(url.isBlank() ? "unix:///var/run/docker.sock" : url))
+          : Optional.empty();
+    }
+    return url.matches("(?i)|none") ? Optional.empty() : Optional.of(DaemonAddress.parse(url));
+  }
+
+  /** Variables and URLs often have passwords, so only an encrypted repository gets them. */
+  Definitions read(TrivetClient client, List<String> endpoints, Repository repository) {
+    Progress progress = repository.progress();
+    Definitions.Builder definitions = Definitions.newBuilder().addAllWebhooks(webhooks(client));
+    address().flatMap(url -> swarm(url, endpoints, progress)).ifPresent(definitions::setSwarm);
+    if (!repository.isEncrypted()) {
+      if (definitions.getWebhooksCount() + definitions.getSwarm().getServicesCount() > 0) {
+        progress.note("the repository has no key, so it gets no stacks and no webhooks");
+      }
+      return Definitions.getDefaultInstance();
+    }
+    Set<String> secrets = SwarmDefinitions.secretsOf(definitions.getSwarm().getServicesList());
+    if (!secrets.isEmpty()) {
+      progress.note(describeLacking(secrets));
+    }
+    return definitions.build();
+  }
+
+  static String describeLacking(Set<String> secrets) {
+    return "the backup lacks these swarm secrets, so keep them elsewhere: "
+        + String.join(", ", secrets);
+  }
+
+  private static List<ExportedWebhook> webhooks(TrivetClient client) {
+    try {
+      return BackupCalls.retrying(client.webhooks()::export);
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.UNIMPLEMENTED) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  /** The data is saved also when the swarm has no leader. */
+  private Optional<SavedSwarm> swarm(DaemonAddress url, List<String> endpoints, Progress progress) {
+    try (Daemon manager = new Daemon(url)) {
+      return !daemon.isBlank() || SwarmDefinitions.manages(manager, endpoints)
+          ? Optional.of(SwarmDefinitions.read(manager, text -> progress.note("warning: " + text)))
+          : Optional.empty();
+    } catch (TrivetException e) {
+      progress.note("warning: the backup lacks the stacks: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package dev.trivet.cli.backup;
+
+import dev.trivet.backup.PathRestore;
+import dev.trivet.backup.RestoreTransfer;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.Section;
+import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.internal.definitions.SavedSwarm;
+import dev.trivet.swarm.internal.restore.Backups;
+import dev.trivet.swarm.internal.restore.Redeployment;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** A repository, for {@code trivet swarm restore} and {@code trivet swarm redeploy}. */
+@Internal
+public final class ServiceBackups implements Backups {
+  /** The services of a backup, and the names of its volumes. */
+  @Internal
+  public record Stacks(String id, SavedSwarm swarm, Set<String> volumes) {}
+
+  private final Repository repository;
+
+  public ServiceBackups(Repository repository) {
+    this.repository = repository;
+  }
+
+  /** The named backup, or else the newest that has these stacks or services. */
+  public Stacks stacks(String id, List<String> names) {
+    BackupSummary backup =
+        new BackupFinder(repository)
+            .with(
+                id,
+                names.isEmpty() ? "stacks" : "the definition of " + String.join(" and ", names),
+                each -> each.getServices() > 0 && hasAll(swarmOf(each), names));
+    return new Stacks(backup.getId(), swarmOf(backup), volumesOf(backup).keySet());
+  }
+
+  private static boolean hasAll(SavedSwarm swarm, List<String> names) {
+    return names.stream().noneMatch(name -> Redeployment.named(swarm, name).isEmpty());
+  }
+
+  private SavedSwarm swarmOf(BackupSummary backup) {
+    return repository.openIndex(backup).definitions().getSwarm();
+  }
+
+  @Override
+  public String choose(String id, List<String> volumes, List<String> paths) {
+    BackupFinder finder = new BackupFinder(repository);
+    if (!paths.isEmpty()) {
+      try (PathRestore restore = pathRestore(volumes.getFirst(), paths)) {
+        return finder.withPaths(id, target(volumes.getFirst(), ""), restore).getId();
+      }
+    }
+    // All volumes come from one instant.
+    BackupSummary backup =
+        finder.with(
+            id,
+            String.join(" and ", volumes),
+            each -> volumesOf(each).keySet().containsAll(volumes));
+    volumesOf(backup)
+        .forEach(
+            (name, section) -> {
+              if (volumes.contains(name) && section.getLostTotal() > 0) {
+                throw new CommandFailure(
+                    ErrorCode.DATA_LOST.exception(
+                        "backup %s lacks some data of %s".formatted(backup.getId(), name)),
+                    "name a complete one from 'trivet backup ls', or restore single files with --path");
+              }
+            });
+    return backup.getId();
+  }
+
+  @Override
+  public void restoreVolume(TrivetClient client, String id, String volume, String newName) {
+    var _ =
+        new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName))
+            .run();
+  }
+
+  @Override
+  public void restorePaths(TrivetClient client, String id, String volume, List<String> paths) {
+    try (PathRestore restore = pathRestore(volume, paths)) {
+      restore
+          .intoVolume(repository.summary(id), client, volume)
+          .getLostNamesList()
+          .forEach(name -> repository.progress().note("warning: the backup lacks " + name));
+    }
+  }
+
+  private PathRestore pathRestore(String volume, List<String> paths) {
+    return new PathRestore(repository, volume, paths, PathRestore.Existing.REPLACE);
+  }
+
+  private static RestoreTransfer.Target target(String volume, String newName) {
+    return new RestoreTransfer.Target(Section.Kind.VOLUME, volume, newName);
+  }
+
+  private Map<String, SectionIndex> volumesOf(BackupSummary backup) {
+    return repository.openIndex(backup).headers().stream()
+        .filter(each -> each.getSection().getKind() == Section.Kind.VOLUME)
+        .collect(Collectors.toMap(each -> each.getSection().getName(), each -> each));
+  }
+}

@@ -1,0 +1,32 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.internal.operations.ManagerLogin;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "login",
+    description = "Write the client configuration, with root's password, from the swarm's secrets.",
+    footer = {
+      "",
+      "It works on any manager, also while a server is down. On a manager without a configuration,"
+          + " the installed trivet command runs it by itself.",
+      "Example: trivet swarm login"
+    })
+final class SwarmLoginCommand implements Callable<Integer> {
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+      output.place("wrote ", ManagerLogin.run(session.internal()));
+      return 0;
+    }
+  }
+}

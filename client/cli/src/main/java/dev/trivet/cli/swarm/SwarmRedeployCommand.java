@@ -1,0 +1,74 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.cli.backup.ServiceBackups;
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.swarm.Session;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.internal.ClusterConnection;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.restore.Redeployment;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "redeploy",
+    description = "Create the services, networks and configs of a backup that the swarm lacks.",
+    footer = {
+      "Restore the data and create the swarm secrets first. The command names what is missing.",
+      "Example: trivet swarm redeploy blog"
+    })
+final class SwarmRedeployCommand implements Callable<Integer> {
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "0..*",
+      description = "Stacks or services (default: all).")
+  private List<String> given = List.of();
+
+  @Option(
+      names = "--backup",
+      paramLabel = "ID",
+      description = "From this backup (default: the newest that has them).")
+  private String backup = "";
+
+  @Mixin private final Confirmation confirmation = new Confirmation();
+  @Mixin private final SwarmRepository repository = new SwarmRepository();
+  @Mixin private final SwarmOptions swarm = new SwarmOptions();
+  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final Output output = new Output();
+
+  @Override
+  public Integer call() {
+    List<String> names = SwarmOptions.words(given);
+    try (Session session = swarm.open(output, login, /* isDryRun= */ false);
+        ClusterConnection cluster = ClusterConnection.loggedIn(session.internal())) {
+      SwarmSession internal = session.internal();
+      ServiceBackups.Stacks stacks =
+          repository.use(internal, output, backups -> backups.stacks(backup, names));
+      internal.progress().say("use the backup " + stacks.id());
+      Set<String> unrestored = new HashSet<>(stacks.volumes());
+      cluster.client().volumes().list().forEach(volume -> unrestored.remove(volume.getName()));
+      List<String> created =
+          new Redeployment(internal.manager(), internal.progress(), stacks.swarm())
+              .run(names, unrestored, confirmation::require);
+      output.show(
+          () ->
+              SwarmOptions.message(
+                  Json.object().put("backup_id", stacks.id()).put("services", created)),
+          () -> created,
+          () ->
+              output.line(
+                  created.isEmpty()
+                      ? "The swarm has all these services already."
+                      : "Created %s. 'docker service ls' shows whether they run."
+                          .formatted(String.join(", ", created))));
+      return 0;
+    }
+  }
+}

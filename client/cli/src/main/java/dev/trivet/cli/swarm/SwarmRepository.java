@@ -1,0 +1,77 @@
+package dev.trivet.cli.swarm;
+
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.backup.ServiceBackups;
+import dev.trivet.cli.internal.backup.RepositoryOptions;
+import dev.trivet.cli.internal.backup.TerminalProgress;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.Output;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.operations.ScheduledRepository;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+/** The options of a repository. Without them, it is that of {@code trivet swarm backup}. */
+final class SwarmRepository {
+  private record Opened(Storage storage, Repository.Options options) {}
+
+  @Mixin private final RepositoryOptions repo = new RepositoryOptions();
+  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
+
+  <T> T use(SwarmSession session, Output output, Function<ServiceBackups, T> work) {
+    try (TerminalProgress progress = new TerminalProgress(output)) {
+      Opened opened = repo.isGiven() ? open(progress) : openScheduled(session, progress);
+      try (Storage storage = opened.storage()) {
+        session.progress().say("read the repository " + storage.location());
+        return work.apply(new ServiceBackups(Repository.open(storage, opened.options())));
+      }
+    }
+  }
+
+  private Opened open(TerminalProgress progress) {
+    Repository.Options options = repo.options(progress);
+    return new Opened(repo.storage(accessKey), options);
+  }
+
+  /** The keys are in files only while the options are read, and if possible not on a disk. */
+  private static Opened openScheduled(SwarmSession session, TerminalProgress progress) {
+    ScheduledRepository scheduled =
+        ScheduledRepository.read(session)
+            .orElseThrow(
+                () ->
+                    ErrorCode.INVALID_ARGUMENT.exception(
+                        "give the repository with --repo, because 'trivet swarm backup' has set up none"));
+    Path memory = Path.of("/dev/shm");
+    Path directory =
+        Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
+    List<String> arguments = new ArrayList<>(scheduled.arguments());
+    List<Path> files = new ArrayList<>();
+    try {
+      try {
+        for (Map.Entry<String, String> each : scheduled.files().entrySet()) {
+          files.add(Files.createTempFile(directory, "trivet", ".key"));
+          Files.writeString(files.getLast(), each.getValue());
+          arguments.add("--" + each.getKey() + "=" + files.getLast());
+        }
+        return CommandLine.populateCommand(new SwarmRepository(), arguments.toArray(String[]::new))
+            .open(progress);
+      } finally {
+        for (Path file : files) {
+          Files.delete(file);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package dev.trivet.swarm.internal.operations;
+
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.internal.Image;
+import dev.trivet.swarm.internal.RepositoryServices.Kind;
+import dev.trivet.swarm.internal.SecretReader;
+import dev.trivet.swarm.internal.SwarmSession;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The repository of {@code trivet swarm backup}, so that a manager needs no copy of its keys.
+ *
+ * @param arguments the repository's options that name no file
+ * @param files by the name of an option, the content of the file that it names
+ */
+public record ScheduledRepository(List<String> arguments, Map<String, String> files) {
+  private static final String OPTIONS = "--(repo[a-z-]*|region|access-key-id|secret-key-file)=.*";
+
+  /** Empty if the swarm has no such service. */
+  public static Optional<ScheduledRepository> read(SwarmSession session) {
+    return session.swarm().services().stream()
+        .filter(service -> service.name().equals(Kind.BACKUP.serviceName()))
+        .findFirst()
+        .map(service -> of(session, service));
+  }
+
+  private static ScheduledRepository of(SwarmSession session, Service service) {
+    List<String> arguments = new ArrayList<>();
+    Map<String, String> secrets = new TreeMap<>();
+    for (String argument : service.container().texts("Args")) {
+      if (argument.matches(OPTIONS)) {
+        String option = argument.substring("--".length(), argument.indexOf('='));
+        if (!service.secret(option).isEmpty()) {
+          secrets.put(option, service.secret(option));
+        } else if (!option.equals("repo-bandwidth")) {
+          arguments.add(argument);
+        }
+      }
+    }
+    Map<String, String> contents =
+        SecretReader.read(session, Image.of(service).orAnyOn(session.manager()), secrets.values());
+    secrets.replaceAll((_, name) -> contents.getOrDefault(name, ""));
+    return new ScheduledRepository(arguments, secrets);
+  }
+
+  @Override
+  public String toString() {
+    return arguments.toString();
+  }
+}

@@ -1,0 +1,138 @@
+package dev.trivet.swarm.internal.restore;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.internal.definitions.DockerObject;
+import dev.trivet.proto.internal.definitions.SavedService;
+import dev.trivet.proto.internal.definitions.SavedSwarm;
+import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.internal.SwarmSurvey;
+import dev.trivet.swarm.internal.Deployment;
+import dev.trivet.swarm.internal.drill.Pin;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Reads a swarm's services with their networks and configs, in a form that has no ids of that
+ * swarm. Jobs are left out, because creating one runs it.
+ */
+public final class SwarmDefinitions {
+  private static final int MAX_BYTES = 4 << 20;
+
+  private final Daemon manager;
+  private final SavedSwarm.Builder saved = SavedSwarm.newBuilder();
+  private final Map<String, String> networkNames = new HashMap<>();
+  private final Map<String, String> configIds = new TreeMap<>();
+
+  private SwarmDefinitions(Daemon manager) {
+    this.manager = manager;
+  }
+
+  /** Whether the daemon is a manager of the swarm that runs the node at one of these endpoints. */
+  public static boolean manages(Daemon daemon, List<String> endpoints) {
+    if (!daemon.get("/info").flag("Swarm", "ControlAvailable")) {
+      return false;
+    }
+    Deployment deployment = Deployment.read(new SwarmApi(daemon));
+    return !deployment.nodes().isEmpty()
+        && Stream.concat(deployment.hosts().stream(), Stream.of("127.0.0.1", "localhost"))
+            .anyMatch(host -> endpoints.contains(Deployment.endpointsOf(List.of(host))));
+  }
+
+  /**
+   * Asks a manager.
+   *
+   * @param warn learns of each config that does not fit
+   */
+  public static SavedSwarm read(Daemon manager, Consumer<String> warn) {
+    SwarmDefinitions definitions = new SwarmDefinitions(manager);
+    new SwarmApi(manager)
+        .services().stream()
+            .filter(service -> !Selection.isJob(service) && !SwarmSurvey.isOwn(service))
+            .sorted(Comparator.comparing(Service::name))
+            .forEach(definitions::addService);
+    definitions.addConfigs(warn);
+    return definitions.saved.build();
+  }
+
+  /** The secrets that these services need. */
+  public static SortedSet<String> secretsOf(List<SavedService> services) {
+    SortedSet<String> names = new TreeSet<>();
+    services.forEach(service -> names.addAll(service.getSecretsList()));
+    return names;
+  }
+
+  /** Old clients put them beside the task's template. */
+  static List<Json> networksOf(Json spec) {
+    return Stream.concat(
+            spec.list("TaskTemplate", "Networks").stream(), spec.list("Networks").stream())
+        .toList();
+  }
+
+  private void addService(Service service) {
+    Json spec = service.json().at("Spec");
+    Hold.undo(spec);
+    Pin.removeFrom(spec);
+    SavedService.Builder entry =
+        saved.addServicesBuilder().setStack(spec.text("Labels", Selection.STACK_LABEL));
+    for (Json network : networksOf(spec)) {
+      network.put("Target", networkNames.computeIfAbsent(network.text("Target"), this::addNetwork));
+    }
+    for (Json secret : service.container().list("Secrets")) {
+      entry.addSecrets(secret.text("SecretName"));
+      secret.remove("SecretID");
+    }
+    for (Json config : service.container().list("Configs")) {
+      configIds.put(config.text("ConfigName"), config.text("ConfigID"));
+      config.remove("ConfigID");
+    }
+    entry.setService(objectOf(spec));
+  }
+
+  /** Returns its name. Every swarm has the predefined ones, such as "host". */
+  private String addNetwork(String id) {
+    Json network = manager.get("/networks/" + id + "?scope=swarm");
+    if (!network.has("Labels", "com.docker.swarm.predefined")) {
+      Json spec = Json.object().put("Scope", "swarm").put("CheckDuplicate", true);
+      Stream.of("Name", "Driver", "Options", "Labels", "IPAM")
+          .forEach(field -> spec.put(field, network.at(field)));
+      Stream.of("Attachable", "Internal", "EnableIPv6")
+          .forEach(field -> spec.put(field, network.flag(field)));
+      spec.child("Options").remove("com.docker.network.driver.overlay.vxlanid_list");
+      if (!network.text("ConfigFrom", "Network").isEmpty()) {
+        spec.put("ConfigFrom", network.at("ConfigFrom")).remove("IPAM");
+      }
+      saved.addNetworks(objectOf(spec));
+    }
+    return network.text("Name");
+  }
+
+  private void addConfigs(Consumer<String> warn) {
+    int bytes = saved.build().getSerializedSize();
+    if (bytes > MAX_BYTES) {
+      throw ErrorCode.CHECK_FAILED.exception("the services' definitions exceed 4 MiB");
+    }
+    for (String id : configIds.values()) {
+      DockerObject config = objectOf(manager.get("/configs/" + id).at("Spec"));
+      if (bytes + config.getSerializedSize() > MAX_BYTES) {
+        warn.accept("the backup lacks the config " + config.getName() + ": 4 MiB are full");
+      } else {
+        bytes += config.getSerializedSize();
+        saved.addConfigs(config);
+      }
+    }
+  }
+
+  private static DockerObject objectOf(Json spec) {
+    return DockerObject.newBuilder().setName(spec.text("Name")).setSpec(spec.toString()).build();
+  }
+}
