@@ -11,13 +11,15 @@ printed() {
 }
 
 # run_on SERVER SCRIPT [VARIABLE=VALUE...]: as root on that server, in a directory that has the checkout's deploy.
+# Each server has its own Trivet settings. Those of server 1 are also the test's.
 run_on() {
-  local server=$1 script=$2
+  local server=$1 script=$2 settings=/srv/root/.config
   shift 2
+  [[ $server != 1 ]] || settings=$XDG_CONFIG_HOME
   mkdir -p "$LAB_DIR/n$server/srv/root"
   ln -sfn "$home/deploy" "$LAB_DIR/n$server/srv/root/deploy"
   # shellcheck disable=SC2016  # the lab has no registry in which to resolve an image
-  LAB_NODES=9 timeout "${script_seconds:-1500}" "$here/swarm-lab" exec "$server" env -C /srv/root HOME=/srv/root XDG_CONFIG_HOME="$XDG_CONFIG_HOME" TRIVET_TIMEOUT=60 "$@" \
+  LAB_NODES=9 timeout "${script_seconds:-1500}" "$here/swarm-lab" exec "$server" env -C /srv/root HOME=/srv/root XDG_CONFIG_HOME="$settings" TRIVET_TIMEOUT=60 "$@" \
     bash -eo pipefail -c 'docker() { [[ "$1 $2" != "stack deploy" ]] || set -- stack deploy --resolve-image never "${@:3}"; command docker "$@"; }
       '"$script"
 }

@@ -160,6 +160,49 @@ final class InstallerStepsIT {
   }
 
   @Test
+  void theWrapperLogsInOnceOnAManagerWithoutSettings() throws Exception {
+    try (SwarmSession session = start("")) {
+      String prelude =
+          """
+          export XDG_CACHE_HOME=$PWD/cache XDG_CONFIG_HOME=$PWD/own PATH=$PWD/image/trivet/deploy/host:$PATH
+          unset TRIVET_CONFIG TRIVET_ENDPOINTS
+          """;
+      shell(
+          prelude
+              + """
+              echo 'echo "$1 $2" >>calls; [ "$2" != login ] || touch own/trivet/trivet.properties' >image/trivet/entrypoint
+              docker build -q -t trivet:0.2 image
+              docker create -l com.docker.swarm.service.name=trivet-driver_agent trivet:0.2
+              mkdir -p own/trivet
+              trivet without swarm
+              """);
+      new SwarmSetup(session).create(SERVER.address(), List.of());
+
+      String calls =
+          shell(
+              prelude
+                  + """
+                  trivet swarm status
+                  trivet get other --endpoints=host:2379
+                  TRIVET_ENDPOINTS=host:2379 trivet get variable
+                  trivet volume ls
+                  trivet cluster status
+                  cat calls
+                  """);
+
+      assertThat(calls.lines().filter(line -> !line.startsWith("trivet:")))
+          .containsExactly(
+              "without swarm",
+              "swarm status",
+              "get other",
+              "get variable",
+              "swarm login",
+              "volume ls",
+              "cluster status");
+    }
+  }
+
+  @Test
   void theWrapperFollowsTheDeployedImageAndWorksWhileDockerIsDown() throws Exception {
     try (SwarmSession _ = start("")) {
       String output =
