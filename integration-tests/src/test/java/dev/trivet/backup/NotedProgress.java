@@ -9,12 +9,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a command's notes. */
-final class NotedProgress implements Progress {
+public final class NotedProgress implements Progress {
   final List<String> notes = new CopyOnWriteArrayList<>();
 
   volatile Runnable onExpect = () -> {};
 
-  Repository.Options options(@Nullable String key) {
+  public Repository.Options options(@Nullable String key) {
     return new Repository.Options(key, new RateLimit(0), Duration.ZERO, this);
   }
 

@@ -3,16 +3,24 @@ package dev.trivet.console;
 import static dev.trivet.console.ConsoleUser.eventually;
 import static dev.trivet.console.FakeSwarm.bind;
 import static dev.trivet.console.FakeSwarm.volume;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.backup.BackupTransfer;
+import dev.trivet.backup.NotedProgress;
+import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.swarm.docker.Json;
+import java.awt.image.BufferedImage;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -150,6 +158,69 @@ final class ConsoleServicesIT {
 
   @Test
   @Order(5)
+  void aVolumeShowsItsLastBackupAndTheCommandsThatChangeIt(@TempDir Path repository)
+      throws Exception {
+    var _ =
+        BackupTransfer.run(
+            root, new DirectoryStorage(repository), new NotedProgress().options(null));
+    root.volumes().create("later", 0, false);
+
+    user.open("volume?name=later");
+    eventually().until(() -> lastBackup().equals("None"));
+    user.open("volume?name=shop_db");
+    eventually().until(() -> lastBackup().matches(".*(now|ago)"));
+    user.checksLayout("volume-backup");
+
+    user.click("Browse files");
+    user.click("Change files…");
+    assertThat(user.valueOf("Upload")).isEqualTo("trivet volume files cp -r FILE shop_db:/");
+    user.checksLayout("files-commands");
+    user.submit("Done");
+
+    user.click("Backups and scrub");
+    user.click("Back up now…");
+    assertThat(user.valueOf("On a manager")).contains("trivet-backups");
+    user.checksLayout("backup-now");
+    user.submit("Done");
+  }
+
+  private String lastBackup() {
+    return user.texts(".facts > div").stream()
+        .filter(fact -> fact.startsWith("Last backup"))
+        .map(fact -> fact.substring("Last backup".length()).strip())
+        .findFirst()
+        .orElse("");
+  }
+
+  @Test
+  @Order(6)
+  void anImageIsPreviewedAndMarkupStaysText() throws Exception {
+    ByteArrayOutputStream png = new ByteArrayOutputStream();
+    ImageIO.write(new BufferedImage(900, 300, BufferedImage.TYPE_INT_RGB), "png", png);
+    root.blobs().createBucket("site");
+    root.blobs().put("site", "logo.png", () -> new ByteArrayInputStream(png.toByteArray()));
+    root.blobs()
+        .put(
+            "site",
+            "notes.txt",
+            () -> new ByteArrayInputStream("<img src=x>\nsecond line".getBytes(UTF_8)));
+
+    user.open("object?name=site&key=logo.png");
+    user.click("Preview");
+    String width = "return document.querySelector('img.preview')?.naturalWidth";
+    eventually().until(() -> Long.valueOf(900).equals(browser.driver().executeScript(width)));
+    user.checksLayout("preview-image");
+    user.submit("Done");
+
+    user.open("object?name=site&key=notes.txt");
+    user.click("Preview");
+    user.sees("<img src=x>", "second line");
+    user.checksLayout("preview-text");
+    user.submit("Done");
+  }
+
+  @Test
+  @Order(7)
   void aNodeThatIsDownShowsItsServerItsVolumesAndItsReplacement() throws Exception {
     var _ =
         VolumesGrpc.newBlockingStub(root.channel())
@@ -169,7 +240,7 @@ final class ConsoleServicesIT {
   }
 
   @Test
-  @Order(6)
+  @Order(8)
   void otherUsersSeeNoServices() {
     user.logIn("volumes", SecureCluster.PASSWORD);
     assertThat(user.texts("aside a")).doesNotContain("Services");

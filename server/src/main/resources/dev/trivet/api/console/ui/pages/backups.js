@@ -54,13 +54,30 @@ function contentsOf({ volumes, buckets, keys, users }) {
   ];
 }
 
+function showBackupCommands() {
+  showResult("Back up now", [
+    h("p", { class: "muted" }, "The nodes do not have the repository's keys, so run a command."),
+    h(Command, {
+      label: "On a manager, if trivet swarm backup is set up",
+      text: "docker service update --force trivet-backups",
+    }),
+    h(Command, {
+      label: "Anywhere else",
+      text: "trivet backup create --repo LOCATION --repo-key-file KEY_FILE",
+    }),
+  ]);
+}
+
 /** @param {Message} props a BackupStatus */
 export function LastBackup({ last, lastSuccess, running }) {
   return h(
     Card,
     {
       title: "Last backup",
-      tools: running > 0 && h(Badge, { tone: "accent" }, `${plural(running, "backup")} running`),
+      tools:
+        running > 0
+          ? h(Badge, { tone: "accent" }, `${plural(running, "backup")} running`)
+          : h(Button, { label: "Back up now…", icon: "archive", onClick: showBackupCommands }),
     },
     last?.error &&
       h(
@@ -188,6 +205,7 @@ function accessNote({ location: repository, endpoint }) {
 /** @param {{backup: Message}} props a BackupRecord */
 function Restore({ backup }) {
   const [chosen, setChosen] = useState(backup.sections.length > 0 ? "0" : "");
+  const { id } = backup;
   const section = backup.sections[chosen];
   const unlisted = backup.volumes + backup.buckets - backup.sections.length;
   const describe = ({ kind, name, sizeBytes }) =>
@@ -212,10 +230,17 @@ function Restore({ backup }) {
         ...backup.sections.map((each, index) => [String(index), describe(each)]),
         ["", "Everything"],
       ],
-      hint: unlisted > 0 ? `trivet backup ls ${backup.id} lists ${unlisted} more.` : undefined,
+      hint: unlisted > 0 ? `trivet backup ls ${id} lists ${unlisted} more.` : undefined,
       onChange: ({ target }) => setChosen(target.value),
     }),
     h(Command, { key: chosen, text: restoreCommand(backup, section) }),
     h("p", { class: "muted" }, notes.filter(Boolean).join(" ")),
+    section?.kind === "VOLUME" &&
+      h(
+        "p",
+        { class: "muted" },
+        "On a swarm, this puts it back under its services instead: ",
+        h("code", null, shellLine(["trivet", "swarm", "restore", section.name, "--backup", id])),
+      ),
   ];
 }

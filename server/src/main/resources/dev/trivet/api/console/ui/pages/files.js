@@ -1,6 +1,7 @@
 // The files of a volume or a snapshot, read-only.
 import { h } from "preact";
 import {
+  Button,
   Card,
   Entry,
   IconButton,
@@ -10,6 +11,8 @@ import {
   Search,
   Time,
 } from "../components/basics.js";
+import { showResult } from "../components/dialog.js";
+import { Command } from "../components/field.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
@@ -17,6 +20,7 @@ import { display, encode } from "../lib/bytes.js";
 import { size } from "../lib/format.js";
 import { PAGE_SIZE, usePages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
+import { shellLine } from "../lib/shell-words.js";
 
 const ROOT_INODE = "1";
 const MAX_NAME_BYTES = 255;
@@ -89,7 +93,16 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
     ...names.map((name, index) => [display(name), linkTo(names.slice(0, index + 1))]),
   ];
   return [
-    h(PageHeader, { title: trail.at(-1)[0], trail: trail.slice(0, -1) }),
+    h(
+      PageHeader,
+      { title: trail.at(-1)[0], trail: trail.slice(0, -1) },
+      !snapshot &&
+        h(Button, {
+          label: "Change files…",
+          icon: "upload",
+          onClick: () => showFileCommands(live, names),
+        }),
+    ),
     h(
       Card,
       {
@@ -106,6 +119,21 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
       }),
     ),
   ];
+}
+
+/**
+ * @param {string} volume
+ * @param {string[]} names the directory's path
+ */
+function showFileCommands(volume, names) {
+  const directory = `${volume}:/${names.map((name) => `${display(name)}/`).join("")}`;
+  const command = (label, ...words) =>
+    h(Command, { label, text: shellLine(["trivet", "volume", "files", ...words]) });
+  showResult("Change files", [
+    h("p", { class: "muted" }, "Use the command line. The volume must be shared, or not mounted."),
+    command("Upload to this directory", "cp", "-r", "FILE", directory),
+    command("Delete from it", "rm", `${directory}NAME`),
+  ]);
 }
 
 /**

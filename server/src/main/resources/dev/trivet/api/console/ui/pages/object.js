@@ -16,6 +16,7 @@ import {
   restoreVersion,
   versionIdOf,
 } from "./object-actions.js";
+import { previewOf } from "./preview.js";
 import { shareObject } from "./share.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
@@ -30,6 +31,7 @@ export function ObjectPage({ params: { name: bucket = "", key = "", version }, o
   const folder = key.slice(0, key.lastIndexOf("/") + 1);
   const name = key.slice(folder.length) || key;
   const isVersioned = details && details.bucket.versioning !== "UNVERSIONED";
+  const preview = loaded.data && previewOf(name, loaded.data, downloadLink(bucket, key, version));
   const absent = {
     icon: "file",
     title: version ? "There is no such version" : "This object does not exist",
@@ -42,6 +44,7 @@ export function ObjectPage({ params: { name: bucket = "", key = "", version }, o
       loaded.data && [
         version &&
           h(Button, { label: "Current version", href: href("object", { name: bucket, key }) }),
+        preview && h(Button, { label: "Preview", icon: "file", onClick: preview }),
         !version && [
           h(Button, {
             label: "Share",

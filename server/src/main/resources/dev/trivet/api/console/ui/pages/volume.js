@@ -32,6 +32,10 @@ export function VolumePage({ params: { name = "" }, overview }) {
     [name],
     POLL_MILLIS,
   );
+  const backups = useLoad(
+    async () => overview.isAdmin && (await call("Backups/ListHistory")).backups,
+    [overview.isAdmin],
+  );
   const volume = loaded.data;
   return [
     h(
@@ -67,15 +71,32 @@ export function VolumePage({ params: { name = "" }, overview }) {
     h(
       Card,
       null,
-      whenLoaded(loaded, (data) => h(Facts, { kind: "tiles", items: factsOf(data) })),
+      whenLoaded(loaded, (data) => h(Facts, { kind: "tiles", items: factsOf(data, backups.data) })),
     ),
     volume?.holders.length > 0 && h(Mounts, { volume }),
     volume && [h(ActivityCharts, { key: name, volume: name }), h(Snapshots, { volume })],
   ];
 }
 
-/** @param {Message} volume */
-function factsOf(volume) {
+/**
+ * A record lists only the largest volumes, so a backup that lists too few may have this one.
+ * @param {Message} volume
+ * @param {Message[]} backups BackupRecords, newest first
+ */
+function lastBackup({ name, createdMillis }, backups) {
+  const last = backups.find(({ isIncomplete, takenMillis, sections, volumes }) => {
+    const listed = sections.filter(({ kind }) => kind === "VOLUME");
+    const mayHave = listed.length < volumes || listed.some((each) => each.name === name);
+    return !isIncomplete && mayHave && Number(takenMillis) >= Number(createdMillis);
+  });
+  return last ? h(Time, { millis: last.takenMillis }) : h(Muted, null, "None");
+}
+
+/**
+ * @param {Message} volume
+ * @param {Message[]} [backups] only root has them
+ */
+function factsOf(volume, backups) {
   const mode = volume.sharing === "SHARING_DELEGATED" ? "Delegated" : "Strict";
   return [
     ["Used", h(Usage, { volume })],
@@ -87,6 +108,7 @@ function factsOf(volume) {
     volume.holders.length === 0 && ["Used by", h(Muted, null, "Not mounted")],
     ["Owner", volume.owner ? h(Name, { text: volume.owner }) : h(Muted, null, "None")],
     volume.clonedFrom && ["Cloned from", h(Name, { text: volume.clonedFrom })],
+    backups && ["Last backup", lastBackup(volume, backups)],
     ["Created", h(Time, { millis: volume.createdMillis })],
   ];
 }
