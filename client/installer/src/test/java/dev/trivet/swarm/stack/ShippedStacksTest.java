@@ -22,6 +22,7 @@ final class ShippedStacksTest {
           "driver-stack",
           "monitoring/stack",
           "examples/backup",
+          "examples/caddy",
           "examples/mariadb",
           "examples/patroni",
           "examples/postgres",
@@ -61,6 +62,7 @@ final class ShippedStacksTest {
     assertThat(stack.fields("services").values())
         .flatMap(Stack::networksOf)
         .filteredOn(network -> !network.equals("host"))
+        .filteredOn(network -> !stack.flag("networks", network, "external"))
         .map(
             network ->
                 stack.text("networks", network, "driver_opts", "com.docker.network.driver.mtu"))
