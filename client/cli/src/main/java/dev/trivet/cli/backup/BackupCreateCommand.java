@@ -43,9 +43,8 @@ import picocli.CommandLine.Option;
     description =
         "Back up keys, users, blobs and volumes at one instant, while the cluster serves.",
     footer = {
-      "Creates the repository if there is none, and sends only what it lacks. With a --keep",
-      "option, a prune follows. -o value prints the backup's ID. If the cluster has lost data, the",
-      "rest is saved, the lost files and blobs are named, and the exit code is 7.",
+      "Creates the repository if there is none. With a --keep option, a prune follows. -o value",
+      "prints the backup's ID. If the cluster has lost data, it saves the rest and exits with 7.",
       "Example: trivet backup create --repo /mnt/backups --repo-key-file backup.key"
     })
 final class BackupCreateCommand implements Callable<Integer> {
@@ -74,7 +73,7 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   @Option(
       names = "--offsite",
-      description = "Tell the verdict that the repository outlives the cluster's servers.")
+      description = "The repository outlives the cluster's servers.")
   private boolean isOffsite;
 
   @Override

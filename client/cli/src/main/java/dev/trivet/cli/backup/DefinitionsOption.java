@@ -26,7 +26,7 @@ final class DefinitionsOption implements OfOneCommand {
   @Option(
       names = "--stacks-from",
       paramLabel = "URL",
-      description = "Save the stacks of this Docker daemon, or 'none' (default: this manager's).")
+      description = "Save this Docker daemon's stacks, or 'none'.")
   private String daemon = "";
 
   /** Rejects a malformed value before any work. */
