@@ -23,7 +23,6 @@ import dev.trivet.localio.ContainerFiles;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
-import dev.trivet.proto.internal.definitions.Definitions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,9 +70,7 @@ final class BackupCreateCommand implements Callable<Integer> {
           "With --every: after a backup, read and check the repository if that was last done this long ago.")
   private @Nullable String verifyEvery;
 
-  @Option(
-      names = "--offsite",
-      description = "The repository outlives the cluster's servers.")
+  @Option(names = "--offsite", description = "The repository outlives the cluster's servers.")
   private boolean isOffsite;
 
   @Override
