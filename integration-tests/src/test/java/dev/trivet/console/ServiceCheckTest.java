@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.session.SessionGrant;
 import dev.trivet.node.InProcessCluster;
+import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.Cause.Kind;
@@ -16,6 +18,7 @@ import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServiceCheck.State;
 import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.internal.services.ServicesGrpc;
+import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.swarm.docker.Json;
@@ -169,6 +172,46 @@ final class ServiceCheckTest {
         .put("Replicas", 2);
     assertQuiet(State.SURVIVES);
     assertThat(check().getServices(0).getVolumesList()).containsExactly("web-1", "web-2");
+  }
+
+  @Test
+  void sparesNeedAManagerEachAndAreShownWithTheirHolder() {
+    var _ =
+        root.volumes()
+            .create(CreateVolumeRequest.newBuilder().setName("spared").setSpares(true).build());
+    Json spec = swarm.deploy("web", volume("spared", "trivet"));
+    spec.child("Mode", "Replicated").put("Replicas", 3);
+    assertAlerts(Kind.SPARES, "can end up on the server");
+    spec.child("TaskTemplate", "Placement").put("MaxReplicas", 1);
+    Json policy = spec.child("TaskTemplate", "RestartPolicy").put("Condition", "on-failure");
+    assertAlerts(Kind.SPARES, "does not replace every task");
+    policy.put("Condition", "any");
+    assertQuiet(State.SURVIVES);
+    assertThat(check().getServices(0).getSpares().getReadyList()).isEmpty();
+
+    swarm.node(3).at("Status").put("State", "down");
+    for (int server : List.of(2, 3)) {
+      var _ =
+          services(driver)
+              .report(swarm.survey(server).toBuilder().addAwaitedVolumes("spared").build());
+    }
+    var _ =
+        SessionGrant.open(
+            root.channel(),
+            SessionGrant.request("spared", "host1, volume plugin", Duration.ofMinutes(5)).build(),
+            Duration.ofMinutes(1),
+            System::nanoTime);
+    Spares spares =
+        services(root).check(CheckRequest.getDefaultInstance()).getServices(0).getSpares();
+    assertThat(spares.getHolder()).isEqualTo("host1");
+    assertThat(spares.getReadyList()).containsExactly("host2");
+
+    assertThatThrownBy(
+            () ->
+                root.volumes()
+                    .update(UpdateVolume.newBuilder().setName("spared").setShared(true).build()))
+        .hasMessageContaining("cannot both be shared and have spares");
+    assertThat(root.volumes().get("spared").getShared()).isFalse();
   }
 
   @Test

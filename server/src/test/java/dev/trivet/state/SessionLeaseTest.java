@@ -129,6 +129,25 @@ final class SessionLeaseTest {
   }
 
   @Test
+  void aVolumeWithSparesHasAShorterLeaseExceptInAHandover() {
+    Command.Builder update =
+        Command.newBuilder()
+            .setUpdateVolume(
+                UpdateVolume.newBuilder().setName("v").setShared(false).setSpares(true));
+    assertThat(FeatureLevel.requiredBy(update.build())).isEqualTo(FeatureLevel.VERSION_0_5);
+    apply(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_5).toBuilder());
+    assertThat(apply(update)).isEqualTo(OK);
+    open(1, false);
+    millis += 60_000;
+    elect();
+    assertLapsesAfter(3_000);
+    renew(1);
+    assertLapsesAfter(3_000);
+    renew(1, LeaseTerms.newBuilder().setMillis(TTL));
+    assertLapsesAfter(TTL);
+  }
+
+  @Test
   void aDelayedRenewalDoesNotShortenTheLeaseOfAHandover() {
     open(1, false);
     renew(1, LeaseTerms.newBuilder().setMillis(Long.MAX_VALUE));

@@ -29,11 +29,13 @@ public final class DriverCore implements AutoCloseable {
   private final KeeperClient keeper;
   private final LiveMounts mounts;
   private final MountHandover handover;
+  private final MountOpener singleAttempt;
   private final Thread releaser =
       Thread.ofPlatform().daemon().name("abandoned-mounts").unstarted(this::releaseAbandoned);
   private volatile boolean isReplaced;
 
-  DriverCore(KeeperClient keeper, LiveMounts mounts) {
+  DriverCore(KeeperClient keeper, LiveMounts mounts, MountOpener singleAttempt) {
+    this.singleAttempt = singleAttempt;
     this.keeper = keeper;
     this.mounts = mounts;
     this.handover = new MountHandover(mounts, keeper);
@@ -54,7 +56,7 @@ public final class DriverCore implements AutoCloseable {
       KernelMounts kernel = new KernelMounts(client, paths, keeper, holder, wait);
       LiveMounts mounts = new LiveMounts(kernel, paths.mounts(), GRACE);
       kernel.resumeAll(mounts);
-      DriverCore core = new DriverCore(keeper, mounts);
+      DriverCore core = new DriverCore(keeper, mounts, kernel::openOnce);
       core.releaser.start();
       return core;
     } catch (IOException | RuntimeException e) {
@@ -66,6 +68,10 @@ public final class DriverCore implements AutoCloseable {
   /** Whether a volume can have this name. Such a name stays inside the mount directory. */
   public static boolean isVolumeName(String name) {
     return VolumeDriver.isValidName(name);
+  }
+
+  SoleMounts soleMounts() {
+    return new SoleMounts(mounts, singleAttempt);
   }
 
   LiveMounts mounts() {

@@ -8,6 +8,7 @@ import dev.trivet.client.internal.input.RootOptions;
 import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.DriverMountOptions;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param schedule null if the option is not given
  * @param root null if none of uid, gid and mode is given
  * @param sharing unspecified if the option is not given
+ * @param spares null if the option is not given
  */
 public record DriverOptions(
     long quotaBytes,
@@ -42,7 +44,9 @@ public record DriverOptions(
     String from,
     @Nullable SnapshotSchedule schedule,
     @Nullable RootDirectory root,
-    Sharing sharing) {
+    Sharing sharing,
+    @Nullable Boolean spares) {
+
   private static final String DURABILITY = "durability";
   private static final String FROM = "from";
   private static final String SNAPSHOTS = "snapshots";
@@ -50,12 +54,35 @@ public record DriverOptions(
   private static final String SHARED = "shared";
   private static final String SHARING = "sharing";
   private static final String SUID = "suid";
+  private static final String SPARES = "spares";
   private static final String QUOTA = "quota";
 
   /** The name that other drivers use for the quota. */
   private static final String SIZE = "size";
 
   private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
+
+  @Internal
+  public DriverOptions {}
+
+  /** Without the option for spares. */
+  public DriverOptions(
+      long quotaBytes,
+      Durability durability,
+      @Nullable Boolean shared,
+      @Nullable DriverMountOptions mount,
+      String from,
+      @Nullable SnapshotSchedule schedule,
+      @Nullable RootDirectory root,
+      Sharing sharing) {
+    this(quotaBytes, durability, shared, mount, from, schedule, root, sharing, null);
+  }
+
+  @Internal
+  @Override
+  public @Nullable Boolean spares() {
+    return spares;
+  }
 
   /** Without options for the root directory and the sharing mode. */
   @Deprecated
@@ -79,6 +106,7 @@ public record DriverOptions(
     long quotaBytes = 0;
     boolean isGiven = false;
     Boolean shared = null;
+    Boolean spares = null;
     Sharing sharing = Sharing.SHARING_UNSPECIFIED;
     Durability durability = Durability.DURABILITY_UNSPECIFIED;
     String from = "";
@@ -92,6 +120,10 @@ public record DriverOptions(
       }
       if (option.getKey().equals(SHARED)) {
         shared = isOn(option);
+        continue;
+      }
+      if (option.getKey().equals(SPARES)) {
+        spares = isOn(option);
         continue;
       }
       if (option.getKey().equals(SHARING)) {
@@ -122,7 +154,7 @@ public record DriverOptions(
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "unknown option '"
                 + option.getKey()
-                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, from, snapshots, uid, gid, mode, ro and suid");
+                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, from, snapshots, uid, gid, mode, ro and suid");
       }
       long bytes = ByteSize.parse(option.getValue().getStringValue());
       if (isGiven && bytes != quotaBytes) {
@@ -140,13 +172,22 @@ public record DriverOptions(
         from,
         schedule,
         RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")),
-        sharing);
+        sharing,
+        spares);
   }
 
   /** For a volume that is not shared, although its StorageClass names a mode for those that are. */
   public DriverOptions withoutSharingMode() {
     return new DriverOptions(
-        quotaBytes, durability, shared, mount, from, schedule, root, Sharing.SHARING_UNSPECIFIED);
+        quotaBytes,
+        durability,
+        shared,
+        mount,
+        from,
+        schedule,
+        root,
+        Sharing.SHARING_UNSPECIFIED,
+        spares);
   }
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
@@ -210,6 +251,11 @@ public record DriverOptions(
       throw ErrorCode.VOLUME_EXISTS.exception(
           "volume %s exists with sharing=%s; see 'trivet volume update'".formatted(name, mode));
     }
+    if (spares != null && spares != volume.getSpares()) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with spares=%s; see 'trivet volume update'"
+              .formatted(name, volume.getSpares()));
+    }
     if (mount != null && !mount.equals(volume.getDriverMountOptions())) {
       throw ErrorCode.VOLUME_EXISTS.exception(
           "volume "
@@ -228,6 +274,7 @@ public record DriverOptions(
             .setFrom(from)
             .setShared(SharingModes.isShared(shared, sharing))
             .setSharing(sharing)
+            .setSpares(Boolean.TRUE.equals(spares))
             .setIfAbsent(true);
     if (schedule != null) {
       request.setSnapshotSchedule(schedule);

@@ -115,10 +115,19 @@ final class KernelMounts implements MountOpener {
 
   @Override
   public OpenMount open(String volume, Path directory) throws IOException {
+    return open(volume, directory, wait);
+  }
+
+  /** As {@link #open(String, Path)}, but fails at once if the volume is in use. */
+  OpenMount openOnce(String volume, Path directory) throws IOException {
+    return open(volume, directory, Duration.ZERO);
+  }
+
+  private OpenMount open(String volume, Path directory, Duration limit) throws IOException {
     detachBelow(directory);
     Files.createDirectories(directory);
     ResumableMount.Place place = place(volume);
-    ResumableMount mount = Retries.within(wait, () -> mount(volume, place));
+    ResumableMount mount = Retries.within(limit, () -> mount(volume, place));
     KernelMount.Names names = new KernelMount.Names(volume, mount.device());
     try {
       keeper.put(names.anchor(), mount.duplicateAnchor());

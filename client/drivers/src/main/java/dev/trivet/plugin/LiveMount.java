@@ -54,6 +54,10 @@ final class LiveMount {
     return !users.isEmpty();
   }
 
+  Set<String> userIds() {
+    return Set.copyOf(users.keySet());
+  }
+
   int countUsers() {
     return users.size();
   }

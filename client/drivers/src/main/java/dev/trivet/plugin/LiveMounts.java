@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,18 +72,35 @@ final class LiveMounts {
    * @throws dev.trivet.errors.TrivetException STOPPING once {@link #stopMounting} was called
    */
   Path mount(String volume, String id, CallDeadline deadline) {
+    return mount(volume, id, deadline, null, _ -> true);
+  }
+
+  /**
+   * As the other, with conditions.
+   *
+   * @param with makes a missing mount; null for the usual way
+   * @param mayJoin gets the mount's users; if it is false, the call fails with VOLUME_IN_USE
+   */
+  Path mount(
+      String volume,
+      String id,
+      CallDeadline deadline,
+      @Nullable MountOpener with,
+      Predicate<Set<String>> mayJoin) {
     while (true) {
       LiveMount mount;
       CompletableFuture<Boolean> closing;
       lock.lock();
       try {
-        if (isStopping) {
-          throw ErrorCode.STOPPING.exception(
-              "the volume driver is stopping and accepts no new mounts");
-        }
-        mount = byVolume.computeIfAbsent(volume, this::begin);
+        requireRunning();
+        mount = byVolume.computeIfAbsent(volume, _ -> begin(volume, with == null ? opener : with));
         if (mount.closing == null && mount.isOpen()) {
           if (mount.opening.join().isAlive()) {
+            if (!mayJoin.test(mount.userIds())) {
+              throw ErrorCode.VOLUME_IN_USE.exception(
+                  "volume %s has spares, so only one container may use it, and another does"
+                      .formatted(volume));
+            }
             mount.addUser(id);
             return mount.directory;
           }
@@ -103,6 +122,19 @@ final class LiveMounts {
             mount.isResumed ? mount.opening.exceptionally(_ -> null) : mount.opening,
             "mounting volume " + volume);
       }
+    }
+  }
+
+  /** Throws STOPPING once {@link #stopMounting} was called. */
+  void requireRunning() {
+    lock.lock();
+    try {
+      if (isStopping) {
+        throw ErrorCode.STOPPING.exception(
+            "the volume driver is stopping and accepts no new mounts");
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -222,6 +254,17 @@ final class LiveMounts {
     try {
       LiveMount mount = byVolume.get(volume);
       return mount == null ? 0 : mount.countUsers();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The ids that use the volume's mount, unless that is dead. */
+  Set<String> liveUsersOf(String volume) {
+    lock.lock();
+    try {
+      LiveMount mount = byVolume.get(volume);
+      return mount == null || "".equals(mount.mountedAt()) ? Set.of() : mount.userIds();
     } finally {
       lock.unlock();
     }
@@ -371,9 +414,9 @@ final class LiveMounts {
   }
 
   /** Called under the lock. */
-  private LiveMount begin(String volume) {
+  private LiveMount begin(String volume, MountOpener with) {
     LiveMount mount = new LiveMount(volume, root.resolve(volume));
-    work.execute(() -> open(mount, opener));
+    work.execute(() -> open(mount, with));
     return mount;
   }
 

@@ -15,13 +15,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
+import java.util.function.Supplier;
 import java.util.zip.GZIPInputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the cluster each report that the agent writes on this server's services. Volumes do not
- * depend on it, and a cluster that rejects a report is asked again later. Confined to one thread.
+ * Sends the cluster each report that the agent writes on this server's services, with the volumes
+ * for which spares wait. Volumes do not depend on it, and a cluster that rejects a report is asked
+ * again later. Confined to one thread.
  */
 final class SurveyReporter {
   private static final Logger LOG = LoggerFactory.getLogger(SurveyReporter.class);
@@ -33,14 +36,17 @@ final class SurveyReporter {
   private static final Duration MAX_AGE = Duration.ofMinutes(10);
 
   private final Path file;
+  private final Supplier<List<String>> awaitedVolumes;
   private final ServicesGrpc.ServicesBlockingStub services;
 
   /** The time of the file that the cluster has accepted. */
   private Instant sent = Instant.EPOCH;
 
+  private List<String> sentAwaited = List.of();
   private boolean hasWarned;
 
-  SurveyReporter(Path file, Channel channel) {
+  SurveyReporter(Path file, Supplier<List<String>> awaitedVolumes, Channel channel) {
+    this.awaitedVolumes = awaitedVolumes;
     this.file = file;
     this.services = ServicesGrpc.newBlockingStub(channel);
   }
@@ -60,9 +66,15 @@ final class SurveyReporter {
   private boolean sendIfNew() {
     try {
       Instant written = Files.getLastModifiedTime(file).toInstant();
-      if (!written.equals(sent) && written.plus(MAX_AGE).isAfter(Instant.now())) {
-        var _ = services.withDeadlineAfter(TIMEOUT).report(read());
+      List<String> awaited = awaitedVolumes.get();
+      if (!(written.equals(sent) && awaited.equals(sentAwaited))
+          && written.plus(MAX_AGE).isAfter(Instant.now())) {
+        var _ =
+            services
+                .withDeadlineAfter(TIMEOUT)
+                .report(read().toBuilder().addAllAwaitedVolumes(awaited).build());
         sent = written;
+        sentAwaited = awaited;
       }
       return true;
     } catch (IOException _) {

@@ -5,13 +5,16 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.client.Volumes;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,13 +23,16 @@ import org.slf4j.LoggerFactory;
  * and so does a background refresh, because a container may be moved to this server with a volume
  * that Docker has never asked for here. Methods block and throw what {@link Volumes} throws.
  */
-final class VolumeCatalog implements AutoCloseable {
+final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   private static final Duration REFRESH = Duration.ofSeconds(5);
   private static final Logger LOG = LoggerFactory.getLogger(VolumeCatalog.class);
 
   private final Volumes volumes;
   private final KnownVolumes known;
   private final Thread refresher;
+
+  /** Whether each volume that was read has spares. */
+  private final Map<String, Boolean> sparesByName = new ConcurrentHashMap<>();
 
   private VolumeCatalog(Volumes volumes, KnownVolumes known) {
     this.volumes = volumes;
@@ -59,7 +65,7 @@ final class VolumeCatalog implements AutoCloseable {
   /** Creates the volume, or returns the one that exists. */
   VolumeRecord create(String name, DriverOptions options) {
     VolumeRecord volume = volumes.create(options.toRequest(name));
-    known.add(name);
+    remember(volume);
     return volume;
   }
 
@@ -72,17 +78,43 @@ final class VolumeCatalog implements AutoCloseable {
         throw e;
       }
     }
-    known.remove(name);
+    forget(name);
   }
 
-  VolumeRecord get(String name) {
+  private void remember(VolumeRecord volume) {
+    known.add(volume.getName());
+    sparesByName.put(volume.getName(), volume.getSpares());
+  }
+
+  private void forget(String name) {
+    known.remove(name);
+    sparesByName.remove(name);
+  }
+
+  /** Whether the cluster has described the volume since this driver started. */
+  boolean wasRead(String name) {
+    return sparesByName.containsKey(name);
+  }
+
+  @Override
+  public boolean hasSpares(String name) {
+    return sparesByName.getOrDefault(name, false);
+  }
+
+  @Override
+  public List<String> withSpares() {
+    return sparesByName.keySet().stream().filter(this::hasSpares).toList();
+  }
+
+  @Override
+  public VolumeRecord get(String name) {
     try {
       VolumeRecord volume = volumes.get(name);
-      known.add(name);
+      remember(volume);
       return volume;
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.VOLUME_NOT_FOUND) {
-        known.remove(name);
+        forget(name);
       } else if (e.code() == ErrorCode.PERMISSION_DENIED) {
         // The cluster checks access only to a volume that exists.
         known.add(name);
@@ -93,9 +125,9 @@ final class VolumeCatalog implements AutoCloseable {
 
   /** The names of the volumes that the driver's user may read. */
   List<String> list() {
-    List<String> names = volumes.list().stream().map(VolumeRecord::getName).toList();
-    names.forEach(known::add);
-    return names;
+    List<VolumeRecord> all = volumes.list();
+    all.forEach(this::remember);
+    return all.stream().map(VolumeRecord::getName).toList();
   }
 
   private void keepFresh() {

@@ -7,8 +7,10 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.log.VolumeRecord;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -39,6 +41,8 @@ final class VolumeDriver {
 
   private final VolumeCatalog volumes;
   private final LiveMounts mounts;
+  private final SoleMounts soleMounts;
+  private final Spares spares;
   private final Duration wait;
   private final Runnable handOver;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
@@ -48,7 +52,15 @@ final class VolumeDriver {
    * @param wait how long Mount and Create retry
    * @param handOver leaves the mounts and the socket to the next driver
    */
-  VolumeDriver(VolumeCatalog volumes, LiveMounts mounts, Duration wait, Runnable handOver) {
+  VolumeDriver(
+      VolumeCatalog volumes,
+      LiveMounts mounts,
+      SoleMounts soleMounts,
+      Spares spares,
+      Duration wait,
+      Runnable handOver) {
+    this.soleMounts = soleMounts;
+    this.spares = spares;
     this.wait = wait;
     this.handOver = handOver;
     this.volumes = volumes;
@@ -78,7 +90,14 @@ final class VolumeDriver {
     }
   }
 
-  private static String nextStep(TrivetException failure, String volume) {
+  private String nextStep(TrivetException failure, String volume) {
+    if (failure.code() == ErrorCode.VOLUME_IN_USE
+        && !volume.isEmpty()
+        && !volumes.hasSpares(volume)) {
+      return failure.code().nextStep()
+          + "; to let replicas wait as spares, run 'trivet volume update %s --spares'"
+              .formatted(volume);
+    }
     return failure.code() == ErrorCode.PERMISSION_DENIED && !volume.isEmpty()
         ? ("as root, give the volume to the driver's user with 'trivet volume update %s --owner USER';"
                 + " on a swarm that user is 'volumes'")
@@ -139,10 +158,36 @@ final class VolumeDriver {
   }
 
   private Struct mount(String name, String id, CallDeadline deadline) {
-    return done("Mountpoint", text(mounts.mount(name, id, deadline).toString()));
+    Path directory =
+        hasSpares(name, deadline)
+            ? mountWithSpares(name, id, deadline)
+            : mounts.mount(name, id, deadline);
+    return done("Mountpoint", text(directory.toString()));
+  }
+
+  /** Docker has just asked for the volume, so this rarely needs the cluster. */
+  private boolean hasSpares(String name, CallDeadline deadline) {
+    if (!volumes.wasRead(name)) {
+      mounts.requireRunning();
+      var _ =
+          within(
+              deadline,
+              "mounting volume " + name,
+              () -> Retries.within(wait, () -> volumes.get(name)));
+    }
+    return volumes.hasSpares(name);
+  }
+
+  private Path mountWithSpares(String name, String id, CallDeadline deadline) {
+    Path ofReplica =
+        soleMounts.isUser(name, id)
+            ? null
+            : Retries.whileFailing(ErrorCode.DOCKER_FAILED, wait, () -> spares.mount(name, id));
+    return ofReplica == null ? soleMounts.mount(name, id, deadline) : ofReplica;
   }
 
   private Struct unmount(String name, String id, CallDeadline deadline) {
+    spares.unmount(name, id);
     mounts.unmount(name, id, deadline);
     return done();
   }
@@ -177,7 +222,14 @@ final class VolumeDriver {
       status.putFields(VolumeStatus.MOUNTED_AT, text(mountedAt));
     }
     status
-        .putFields("here", text(state == null ? "not mounted" : state))
+        .putFields(
+            "here",
+            text(
+                state != null
+                    ? state
+                    : spares.awaitedVolumes().contains(name)
+                        ? "a spare is waiting"
+                        : "not mounted"))
         .putFields("users_here", text(Integer.toString(mounts.usersOf(name))));
     return done("Volume", object(volume.putFields("Status", object(status))));
   }

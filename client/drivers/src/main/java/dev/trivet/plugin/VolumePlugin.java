@@ -2,6 +2,7 @@ package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.metrics.MetricsPage;
+import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ public final class VolumePlugin implements AutoCloseable {
   /** How long Mount and Create wait for an election, or for a dead holder's session to expire. */
   private static final Duration WAIT = Duration.ofSeconds(30);
 
+  private static final String DOCKER_SOCKET = "/var/run/docker.sock";
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
   /**
@@ -28,6 +30,7 @@ public final class VolumePlugin implements AutoCloseable {
   private final TrivetClient client;
   private final VolumeCatalog catalog;
   private final DriverCore core;
+  private final Spares spares;
   private final PluginSocket socket;
   private final Thread reporter;
   private final Thread surveyReporter;
@@ -39,18 +42,22 @@ public final class VolumePlugin implements AutoCloseable {
     this.core = core;
     LiveMounts mounts = core.mounts();
     this.catalog = VolumeCatalog.start(client.volumes(), paths.mounts());
+    this.spares = Spares.start(paths.mounts(), dockerSocket(), catalog, core.soleMounts());
     try {
-      VolumeDriver driver = new VolumeDriver(catalog, mounts, wait, this::handOver);
+      VolumeDriver driver =
+          new VolumeDriver(catalog, mounts, core.soleMounts(), spares, wait, this::handOver);
       this.socket =
           PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
     } catch (IOException | RuntimeException e) {
+      spares.close();
       catalog.close();
       throw e;
     }
     WorkloadReporter workloads =
         new WorkloadReporter(paths.workloadsFile(), mounts::sessionIds, client.channel());
     this.reporter = Thread.ofVirtual().name("workload-reporter").start(workloads::run);
-    SurveyReporter surveys = new SurveyReporter(paths.surveyFile(), client.channel());
+    SurveyReporter surveys =
+        new SurveyReporter(paths.surveyFile(), spares::awaitedVolumes, client.channel());
     this.surveyReporter = Thread.ofVirtual().name("survey-reporter").start(surveys::run);
   }
 
@@ -95,6 +102,15 @@ public final class VolumePlugin implements AutoCloseable {
   /** Adds the metrics of the driver and of its mounts. */
   public void addMetrics(MetricsPage page) {
     core.addMetrics(page);
+    page.gauge(
+        "trivet_driver_awaited_volumes",
+        "Volumes for which a spare waits on this server.",
+        spares.awaitedVolumes().size());
+  }
+
+  private static Path dockerSocket() {
+    String host = System.getenv().getOrDefault("DOCKER_HOST", "");
+    return Path.of(host.startsWith("unix://") ? host.substring("unix://".length()) : DOCKER_SOCKET);
   }
 
   /** Without a process id, because the session outlives the process. */
@@ -104,6 +120,7 @@ public final class VolumePlugin implements AutoCloseable {
 
   private void handOver() {
     core.handOver();
+    spares.close();
     catalog.close();
     socket.stopListening();
     replaced.countDown();
@@ -120,6 +137,7 @@ public final class VolumePlugin implements AutoCloseable {
    */
   @Override
   public void close() {
+    spares.close();
     core.drain(Duration.ofSeconds(USE_SECONDS));
     reporter.interrupt();
     surveyReporter.interrupt();

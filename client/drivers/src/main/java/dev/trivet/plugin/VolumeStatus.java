@@ -26,6 +26,7 @@ public final class VolumeStatus {
   private static final String SHARING = "sharing";
   private static final String READ_ONLY = "ro";
   private static final String SUID = "suid";
+  private static final String SPARES = "spares";
 
   private VolumeStatus() {}
 
@@ -40,6 +41,7 @@ public final class VolumeStatus {
         Map.entry(DURABILITY, Durabilities.nameOf(volume.getDurability())),
         Map.entry(SHARED, String.valueOf(volume.getShared())),
         Map.entry(SHARING, SharingModes.nameOf(volume.getSharing())),
+        Map.entry(SPARES, String.valueOf(volume.getSpares())),
         Map.entry(READ_ONLY, String.valueOf(volume.getDriverMountOptions().getReadOnly())),
         Map.entry(SUID, String.valueOf(volume.getDriverMountOptions().getSuid())));
   }
@@ -72,6 +74,7 @@ public final class VolumeStatus {
               .setShared(Boolean.parseBoolean(status.get(SHARED)))
               // An older driver does not show the mode.
               .setSharing(SharingModes.parse(status.getOrDefault(SHARING, options.get(SHARING))))
+              .setSpares(Boolean.parseBoolean(status.get(SPARES)))
               .setDriverMountOptions(
                   DriverMountOptions.newBuilder()
                       .setReadOnly(Boolean.parseBoolean(status.get(READ_ONLY)))

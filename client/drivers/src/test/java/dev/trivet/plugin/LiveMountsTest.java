@@ -8,6 +8,7 @@ import com.google.protobuf.Struct;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.internal.spares.Spares;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,9 +66,16 @@ final class LiveMountsTest {
   void aRestartedDaemonUnmountsOnceHoweverOftenThePreviousOneMounted(@TempDir Path directory) {
     mayOpen.release();
     mayClose.release();
+    SoleMounts sole =
+        new SoleMounts(
+            mounts,
+            (_, _) -> {
+              throw new AssertionError();
+            });
     try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"));
-        VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory)) {
-      VolumeDriver driver = new VolumeDriver(catalog, mounts, LONG, () -> {});
+        VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory);
+        Spares spares = Spares.start(directory, directory.resolve("docker.sock"), catalog, sole)) {
+      VolumeDriver driver = new VolumeDriver(catalog, mounts, sole, spares, LONG, () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 

@@ -192,9 +192,17 @@ final class VolumePluginTest {
     DriverPaths paths = new DriverPaths(path, folder);
     VolumePlugin busy =
         new VolumePlugin(
-            client, paths, new DriverCore(KeeperClient.start(paths), mounts), Duration.ZERO);
+            client,
+            paths,
+            new DriverCore(
+                KeeperClient.start(paths),
+                mounts,
+                (_, _) -> {
+                  throw new AssertionError();
+                }),
+            Duration.ZERO);
     try (EngineConnection caller = new EngineConnection(path)) {
-      assertThat(caller.error("/VolumeDriver.Mount", VOLUME)).isEmpty();
+      var _ = mounts.mount("v1", "i1", new CallDeadline(Duration.ofMinutes(1)));
 
       CompletableFuture<Void> closing = CompletableFuture.runAsync(busy::close);
       await().until(() -> isMountRefused(caller));

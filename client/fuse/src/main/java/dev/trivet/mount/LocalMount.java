@@ -111,7 +111,7 @@ final class LocalMount implements ServedMount {
       }
       throw ErrorCode.VOLUME_IN_USE.exception(
           e.getMessage()
-              + "; several mounts need the option 'shared', which applies from the next mount on",
+              + "; several mounts need the option 'shared', which applies from the next mount on, and which would corrupt a database",
           e);
     }
   }

@@ -1,9 +1,11 @@
 package dev.trivet.api.monitor;
 
+import dev.trivet.api.internal.services.SurvivalCheck;
 import dev.trivet.api.metrics.RequestMetrics;
 import dev.trivet.api.metrics.Traffic;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.posix.FileLimits;
+import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
@@ -68,6 +70,12 @@ final class StorageMetrics {
         all.stream().mapToLong(VolumeRecord::getSnapshotBytes).sum());
     addQuotaRatio(
         page, "volume", all.stream().mapToDouble(v -> ratio(usedBytes(v), v.getQuotaBytes())));
+    if (all.stream().anyMatch(VolumeRecord::getSpares)) {
+      SurvivalCheck.of(rows, all, null, System.currentTimeMillis()).getServicesList().stream()
+          .filter(ServiceCheck::hasSpares)
+          .limit(nameLimit)
+          .forEach(service -> addSpares(page, service));
+    }
     all.stream()
         .sorted(Comparator.comparingLong(VolumeRecord::getId))
         .limit(nameLimit)
@@ -91,9 +99,29 @@ final class StorageMetrics {
         mounts.size() > lapsed,
         name);
     page.gauge("trivet_volume_lapsed_mounts", "Mounts whose lease has run out.", lapsed, name);
+
     Traffic traffic = requests.volumes().byName().get(volume.getName());
     if (traffic != null) {
       traffic.totals().addTo(page, "trivet_volume_", name);
+    }
+  }
+
+  private static void addSpares(MetricsPage page, ServiceCheck service) {
+    page.gauge(
+        "trivet_service_spares",
+        "Servers on which a spare of the service is ready.",
+        service.getSpares().getReadyCount(),
+        "service",
+        service.getName());
+    if (!service.getSpares().getHolder().isEmpty()) {
+      page.gauge(
+          "trivet_service_holder",
+          "1 for the server that has the volumes of a service with spares.",
+          1,
+          "service",
+          service.getName(),
+          "server",
+          service.getSpares().getHolder());
     }
   }
 

@@ -18,7 +18,7 @@ final class VolumeDescriptions {
     List<SessionRecord> mounts = VolumeQueries.mounts(rows, volume);
     mounts.forEach(each -> described.addHolders(each.getHolder()));
     List<MountDescription> descriptions =
-        mounts.stream().map(VolumeDescriptions::describe).toList();
+        mounts.stream().map(session -> describe(volume, session)).toList();
     if (!descriptions.stream().allMatch(MountDescription.getDefaultInstance()::equals)) {
       described.addAllMounts(descriptions);
     }
@@ -28,10 +28,11 @@ final class VolumeDescriptions {
     return withoutSessionId(described.build());
   }
 
-  private static MountDescription describe(SessionRecord session) {
+  private static MountDescription describe(VolumeRecord volume, SessionRecord session) {
     return MountDescription.newBuilder()
         .addAllWorkloads(session.getWorkloadsList())
         .setLapsedMillis(session.getLease().getLapsedMillis())
+        .setIsLate(volume.getSpares() && session.getLease().getMissedChecks() > 0)
         .build();
   }
 

@@ -138,6 +138,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     if (request.hasRoot()) {
       create.setRoot(request.getRoot());
     }
+    create.setSpares(request.getSpares());
     if (request.hasDriverMountOptions()) {
       create.setDriverMountOptions(request.getDriverMountOptions());
     }

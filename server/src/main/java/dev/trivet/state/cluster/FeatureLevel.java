@@ -68,6 +68,8 @@ public final class FeatureLevel {
         || command.getRestoreStep().getFinish().getRevisionBump() != 0
         || command.getRestore().getEnd().getRevisionBump() != 0
         || command.getBackupRun().getHistory().getAdded().getSiteValue() != 0
+        || command.getCreateVolume().getSpares()
+        || command.getUpdateVolume().hasSpares()
         || command.getWebhook().getSet().getSettings().hasCaCertificates()) {
       return VERSION_0_5;
     }

@@ -4,6 +4,7 @@ import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.SessionLease;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.internal.fencing.FencingRules;
@@ -64,7 +65,7 @@ final class SessionLeases {
       long expires = context.timeMillis() + session.getTtlMillis();
       return write(context, session, session.toBuilder().clearLease().setExpiresMillis(expires));
     }
-    long millis = Math.max(terms.getMillis(), grantedMillis(context, session));
+    long millis = Math.max(leaseMillis(context, session, terms), grantedMillis(context, session));
     return start(
         context,
         session,
@@ -72,6 +73,22 @@ final class SessionLeases {
             .setMillis(Math.clamp(millis, SessionCommands.MIN_TTL_MILLIS, session.getTtlMillis()))
             .setIsResumable(terms.getIsResumable())
             .setResumption(Math.max(terms.getResumption(), session.getLease().getResumption())));
+  }
+
+  /**
+   * A spare checks the holder's server before it takes over, so a lease that runs out by mistake
+   * costs only a pause. A handover, which asks for the whole TTL, gets it.
+   */
+  private static long leaseMillis(EntryContext context, SessionRecord session, LeaseTerms terms) {
+    return terms.getMillis() < session.getTtlMillis() && hasSpares(context, session)
+        ? terms.getMillis() / 5 * 3
+        : terms.getMillis();
+  }
+
+  private static boolean hasSpares(EntryContext context, SessionRecord session) {
+    VolumeRecord volume =
+        session.getIsShared() ? null : VolumeQueries.volume(context.rows(), session.getVolumeId());
+    return volume != null && volume.getSpares();
   }
 
   /** The time that the mount may still rely on, if it gets no response to this renewal. */
@@ -92,7 +109,9 @@ final class SessionLeases {
       awaitReturn(context, session, lease);
     } else {
       // After a long outage, mounts must connect and log in again, at nodes that may be cold.
-      boolean wasLong = session.getExpiresMillis() <= context.timeMillis();
+      // Spares wait for them anyway, while their servers respond.
+      boolean wasLong =
+          session.getExpiresMillis() <= context.timeMillis() && !hasSpares(context, session);
       start(context, session, wasLong ? lease.setMillis(session.getTtlMillis()) : lease);
     }
   }

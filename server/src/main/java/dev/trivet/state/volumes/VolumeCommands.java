@@ -75,6 +75,7 @@ public final class VolumeCommands {
             .setName(command.getName())
             .setQuotaBytes(command.getQuotaBytes())
             .setShared(command.getShared())
+            .setSpares(command.getSpares())
             .setNextInode(InodeRules.ROOT + 1)
             .setInodeCount(1)
             .setCreatedMillis(context.timeMillis())
@@ -105,6 +106,9 @@ public final class VolumeCommands {
       Clones.inherit(context, command, volume);
     }
     setSharing(volume, command.getSharing());
+    if (volume.getSpares() && volume.getShared()) {
+      return sharedWithSpares(command.getName());
+    }
     long id = context.next(Counter.VOLUME_ID);
     if (isClone) {
       Sweep.fillClone(context, id);
@@ -131,6 +135,14 @@ public final class VolumeCommands {
     } else if (sharing == Sharing.SHARING_STRICT) {
       volume.clearSharing();
     }
+  }
+
+  private static Outcome sharedWithSpares(String name) {
+    return EntryContext.refuse(
+        ErrorCode.INVALID_ARGUMENT,
+        "volume "
+            + name
+            + " cannot both be shared and have spares, which wait for an exclusive volume");
   }
 
   private static Outcome unknownSharing(int value) {
@@ -227,6 +239,12 @@ public final class VolumeCommands {
     }
     if (command.hasShared()) {
       changed.setShared(command.getShared());
+    }
+    if (command.hasSpares()) {
+      changed.setSpares(command.getSpares());
+    }
+    if (changed.getSpares() && changed.getShared()) {
+      return sharedWithSpares(command.getName());
     }
     if (command.getDismissConflict()) {
       changed.clearMappedConflict();

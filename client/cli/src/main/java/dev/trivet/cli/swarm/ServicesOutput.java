@@ -6,6 +6,7 @@ import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.swarm.docker.Json;
 import java.util.List;
 import java.util.Locale;
@@ -22,9 +23,13 @@ final class ServicesOutput {
     Table table = new Table("SERVICE", "SURVIVES ITS SERVER");
     check.getServicesList().forEach(service -> table.row(service.getName(), answer(service)));
     table.print(output);
-    if (check.getServicesList().stream().anyMatch(service -> service.getCausesCount() > 0)) {
+    if (check.getServicesList().stream()
+        .anyMatch(service -> service.getCausesCount() > 0 || service.hasSpares())) {
       output.line("");
     }
+    check.getServicesList().stream()
+        .filter(ServiceCheck::hasSpares)
+        .forEach(service -> output.line(service.getName() + ": " + describe(service.getSpares())));
     for (ServiceCheck service : check.getServicesList()) {
       List<Cause> own =
           service.getCausesList().stream()
@@ -43,6 +48,15 @@ final class ServicesOutput {
     if (check.getOmittedServices() > 0) {
       output.line(check.getOmittedServices() + " more services are too many to check");
     }
+  }
+
+  private static String describe(Spares spares) {
+    return (spares.getHolder().isEmpty()
+            ? "no server has its volumes"
+            : "runs on " + spares.getHolder())
+        + (spares.getReadyCount() == 0
+            ? "; no spare is ready"
+            : "; spares are ready on " + String.join(", ", spares.getReadyList()));
   }
 
   private static void print(String subject, Cause cause, Output output) {
@@ -70,6 +84,8 @@ final class ServicesOutput {
                     .put("state", lowerCase(service.getState()))
                     .put("alerts", service.getIsAlerting())
                     .put("volumes", service.getVolumesList())
+                    .put("holder", service.getSpares().getHolder())
+                    .put("spares", service.getSpares().getReadyList())
                     .put(
                         "causes",
                         service.getCausesList().stream().map(each -> json(each, check)).toList()))

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
       "Example: trivet swarm drill blog_db"
     })
 final class SwarmDrillCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "SERVICE", description = "A service with one replica.")
+  @Parameters(paramLabel = "SERVICE", description = "A service with one replica, or with spares.")
   private String service = "";
 
   @Option(

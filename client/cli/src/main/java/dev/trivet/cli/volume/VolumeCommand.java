@@ -184,6 +184,11 @@ public final class VolumeCommand {
               description = "The new mode of a shared volume. Its mounts follow at once.")
           @Nullable String sharing,
       @Option(
+              names = "--spares",
+              description =
+                  "Let further replicas of a swarm service wait for the volume; =false ends that.")
+          @Nullable Boolean hasSpares,
+      @Option(
               names = "--dismiss-conflict",
               description = "Clear the verdict's finding that two mounts wrote a mapped file.")
           boolean dismissesConflict) {
@@ -192,9 +197,10 @@ public final class VolumeCommand {
         && durability == null
         && isShared == null
         && sharing == null
+        && hasSpares == null
         && !dismissesConflict) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "nothing to change: give --quota, --owner, --durability, --shared, --sharing or --dismiss-conflict");
+          "nothing to change: give --quota, --owner, --durability, --shared, --sharing, --spares or --dismiss-conflict");
     }
     UpdateVolume.Builder change =
         UpdateVolume.newBuilder().setName(name).setDismissConflict(dismissesConflict);
@@ -208,11 +214,17 @@ public final class VolumeCommand {
     if (isShared != null) {
       change.setShared(isShared);
     }
+    if (hasSpares != null) {
+      change.setSpares(hasSpares);
+    }
     if (owner != null) {
       change.setOwner(owner);
     }
     try (TrivetClient client = connection.connect()) {
       VolumeRecord volume = client.volumes().update(change.build());
+      if (hasSpares != null && hasSpares != volume.getSpares()) {
+        throw ErrorCode.NOT_PERMITTED.exception("spares need version 0.5 on every node");
+      }
       VolumeOutput.print(volume, output);
       if (sharing != null && !volume.getShared()) {
         output.hint("The volume is not shared, so its mode has no effect until you add --shared.");

@@ -31,6 +31,7 @@ final class VolumeOutput {
                     + (volume.getShared() && volume.getSharing() == Sharing.SHARING_DELEGATED
                         ? ", delegated"
                         : "")
+                    + (volume.getSpares() ? ", with spares" : "")
                     + (volume.getOwner().isEmpty() ? "" : ", owner " + volume.getOwner())));
   }
 
@@ -87,6 +88,9 @@ final class VolumeOutput {
     output.line("shared:   " + (volume.getShared() ? "yes" : "no"));
     if (volume.getShared()) {
       output.line("sharing:  " + SharingModes.nameOf(volume.getSharing()));
+    }
+    if (volume.getSpares()) {
+      output.line("spares:   yes");
     }
     output.line("created:  " + Instant.ofEpochMilli(volume.getCreatedMillis()));
     output.line("owner:    " + owner(volume));

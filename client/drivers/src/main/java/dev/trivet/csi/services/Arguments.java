@@ -79,7 +79,12 @@ final class Arguments {
   static DriverOptions options(Map<String, String> parameters) {
     Struct.Builder options = Struct.newBuilder();
     ownParameters(parameters).forEach((key, value) -> options.putFields(key, Values.of(value)));
-    return DriverOptions.of(options.build());
+    DriverOptions parsed = DriverOptions.of(options.build());
+    if (Boolean.TRUE.equals(parsed.spares())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the option spares is for Docker swarm; on Kubernetes, the driver moves the pods of a lost server");
+    }
+    return parsed;
   }
 
   /** The quota for a range; 0 if both of its bounds are open. */

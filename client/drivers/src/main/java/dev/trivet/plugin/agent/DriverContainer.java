@@ -34,6 +34,9 @@ record DriverContainer(String image, String endpoints, Access access) {
   static final String PLUGINS = "/run/docker/plugins";
   static final String MOUNTS = "/var/lib/docker-plugins";
 
+  /** Spares ask the swarm whether they are still wanted. */
+  private static final String DOCKER_SOCKET = "/var/run/docker.sock";
+
   /** Its value is a checksum of the container's settings. */
   private static final String LABEL = "dev.trivet.driver";
 
@@ -108,7 +111,7 @@ record DriverContainer(String image, String endpoints, Access access) {
         "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
         "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
-        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared"]}"""
+        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared","%s:%s"]}"""
         .formatted(
             Json.of(image),
             Json.of(command()),
@@ -118,6 +121,8 @@ record DriverContainer(String image, String endpoints, Access access) {
             PLUGINS,
             PLUGINS,
             MOUNTS,
-            MOUNTS);
+            MOUNTS,
+            DOCKER_SOCKET,
+            DOCKER_SOCKET);
   }
 }

@@ -79,7 +79,7 @@ final class VolumeCopyTest {
   void aStaleCopyGoesToTheTrashUnlessTheStackMayHaveWrittenToIt(@TempDir Path directory)
       throws IOException {
     Path source = Files.createDirectory(directory.resolve("source"));
-    Plan.Volume volume = new Plan.Volume("data", source, true, Set.of("app"));
+    Plan.Volume volume = new Plan.Volume("data", source, true, false, Set.of("app"));
     try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
         TrivetClient client =
             TrivetClient.builder(List.of(cluster.endpoint()))

@@ -99,11 +99,15 @@ final class ServiceCauses {
     String share =
         ", or if this is no database, run 'trivet volume update %s --shared'".formatted(name);
     int tasks = service.getIsGlobal() ? servers.size() : service.getReplicas();
-    if (tasks > 1 && SwarmFacts.isOneVolume(mount)) {
+    if (facts.hasSpares(name)) {
+      checkSpares(name, tasks);
+    } else if (tasks > 1 && SwarmFacts.isOneVolume(mount)) {
       add(
           Kind.EXCLUSIVE_VOLUME,
           "it has %d replicas, but %s".formatted(tasks, exclusive),
-          "run one replica, give each its own volume" + share);
+          "make the others spares with 'trivet volume update %s --spares', run one replica, give each its own volume"
+                  .formatted(name)
+              + share);
     }
     facts.usersOf(name).stream()
         .filter(other -> !other.getId().equals(service.getId()))
@@ -119,6 +123,28 @@ final class ServiceCauses {
           Kind.START_FIRST,
           "its updates start the new container first, but " + exclusive,
           "set the order of update_config and rollback_config to stop-first");
+    }
+  }
+
+  private void checkSpares(String name, int tasks) {
+    if (!service.getAlwaysRestarts()) {
+      add(
+          Kind.SPARES,
+          "its volume %s has spares, but swarm does not replace every task that ends"
+              .formatted(name),
+          "set the condition of restart_policy to any, without max_attempts");
+    }
+    if (tasks > 1 && !service.getIsGlobal() && service.getMaxReplicasPerServer() != 1) {
+      add(
+          Kind.SPARES,
+          "its spares can end up on the server that has volume " + name,
+          "set placement.max_replicas_per_node to 1");
+    }
+    if (!servers.stream().allMatch(SwarmServer::getIsManager)) {
+      add(
+          Kind.SPARES,
+          "its volume %s has spares, which cannot start on a worker".formatted(name),
+          "add the constraint 'node.role == manager'");
     }
   }
 

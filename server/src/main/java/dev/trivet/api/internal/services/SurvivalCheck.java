@@ -1,5 +1,7 @@
 package dev.trivet.api.internal.services;
 
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.proto.internal.services.Baseline;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.ServerReport;
@@ -7,6 +9,7 @@ import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServiceCheck.State;
 import dev.trivet.proto.internal.services.ServiceSpec;
 import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.proto.internal.services.Swarm;
 import dev.trivet.proto.internal.services.SwarmServer;
 import dev.trivet.proto.log.VolumeRecord;
@@ -47,8 +50,12 @@ public final class SurvivalCheck {
   public static ServicesCheck of(
       Rows rows, List<VolumeRecord> volumes, @Nullable Swarm current, long nowMillis) {
     return of(
-        ServerReports.recent(rows, nowMillis), ServerReports.baseline(rows), volumes, current);
-  }
+        ServerReports.recent(rows, nowMillis), ServerReports.baseline(rows), volumes.stream().map(volume -> withHolder(rows, volume)).toList(), current); }
+
+private static VolumeRecord withHolder(Rows rows, VolumeRecord volume) {
+List<SessionRecord> mounts = volume.getSpares() ? VolumeQueries.mounts(rows, volume) : List.of();
+return mounts.isEmpty() ? volume : volume.toBuilder().setMountedBy(mounts.getFirst().getHolder()).build();
+}
 
   static ServicesCheck of(
       List<ServerReport> reports,
@@ -107,7 +114,12 @@ public final class SurvivalCheck {
       // The remedy is the same for all services, and stands once.
       causes.add(fewManagers.toBuilder().clearNextStep().build());
     }
-    return ServiceCheck.newBuilder()
+    ServiceCheck.Builder checked = ServiceCheck.newBuilder();
+    Spares spares = facts.sparesOf(service);
+    if (spares != null && SwarmFacts.runs(service)) {
+      checked.setSpares(spares);
+    }
+    return checked
         .setName(ServiceCauses.printable(service.getName()))
         .setState(stateOf(facts, service, causes))
         .addAllCauses(causes)

@@ -4,6 +4,7 @@ import dev.trivet.proto.internal.services.LocalVolume;
 import dev.trivet.proto.internal.services.Mount;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServiceSpec;
+import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.proto.internal.services.Swarm;
 import dev.trivet.proto.internal.services.SwarmServer;
 import dev.trivet.proto.internal.services.TaskMount;
@@ -138,6 +139,33 @@ final class SwarmFacts {
   boolean isExclusive(String trivetVolume) {
     VolumeRecord volume = trivetVolumes.get(trivetVolume);
     return volume != null && !volume.getShared();
+  }
+
+  boolean hasSpares(String trivetVolume) {
+    VolumeRecord volume = trivetVolumes.get(trivetVolume);
+    return volume != null && volume.getSpares();
+  }
+
+  /** Null unless the service has a volume with spares. */
+  @Nullable Spares sparesOf(ServiceSpec service) {
+    List<VolumeRecord> volumes =
+        trivetVolumesOf(service).stream().filter(this::hasSpares).map(trivetVolumes::get).toList();
+    if (volumes.isEmpty()) {
+      return null;
+    }
+    // A mount describes itself as "HOST, details".
+    String holder = ServiceCauses.printable(volumes.getFirst().getMountedBy().split(",", 2)[0]);
+    List<String> names = volumes.stream().map(VolumeRecord::getName).toList();
+    Spares.Builder spares = Spares.newBuilder().setHolder(holder);
+    swarm.getServersList().stream()
+        .filter(server -> server.getIsUsable() && !server.getHostname().equals(holder))
+        .filter(
+            server ->
+                reportOf(server)
+                    .filter(report -> report.getAwaitedVolumesList().containsAll(names))
+                    .isPresent())
+        .forEach(server -> spares.addReady(server.getHostname()));
+    return spares.build();
   }
 
   List<String> trivetVolumesOf(ServiceSpec service) {

@@ -87,6 +87,12 @@ public final class SwarmSurvey {
                 Stream.of("UpdateConfig", "RollbackConfig")
                     .anyMatch(config -> spec.text(config, "Order").equals("start-first")))
             .setLocalImage(localImage(service.image()))
+            .setAlwaysRestarts(
+                spec.text("TaskTemplate", "RestartPolicy", "Condition").matches("|any")
+                    && spec.number("TaskTemplate", "RestartPolicy", "MaxAttempts") == 0)
+            .setMaxReplicasPerServer(
+                Math.clamp(
+                    spec.number("TaskTemplate", "Placement", "MaxReplicas"), 0, Integer.MAX_VALUE))
             .addAllConstraints(constraints);
     for (int index = 0; index < servers.size(); index++) {
       SwarmNode server = servers.get(index);

@@ -73,6 +73,11 @@ final class FailoverAdvice {
     return databaseOf(service, Json.object()).isPresent();
   }
 
+  /** A database that may move gets a spare on each of two other servers. */
+  static boolean getsSpares(Draft service) {
+    return !service.isPinned && databaseOf(service.source, service.image).isPresent();
+  }
+
   /** Whether the service is a database, and writes its files to this volume of the stack. */
   static boolean keepsDatabaseIn(Draft service, String key) {
     return databaseOf(service.source, service.image).isPresent()
@@ -97,9 +102,8 @@ final class FailoverAdvice {
    *
    * @param volumes its new volumes
    * @param overlays the keys of its overlay networks
-   * @return a service to add to the stack for it
    */
-  Optional<Json> apply(Draft service, List<Plan.Volume> volumes, List<String> overlays) {
+  void apply(Draft service, List<Plan.Volume> volumes, List<String> overlays) {
     Json deploy = service.target.child("deploy");
     if (!project.isStack() && !overlays.isEmpty() && !deploy.has("endpoint_mode")) {
       deploy.put("endpoint_mode", "dnsrr");
@@ -122,15 +126,30 @@ final class FailoverAdvice {
     }
     Optional<Database> database = databaseOf(service.source, service.image);
     if (database.isEmpty() || volumes.isEmpty()) {
-      return Optional.empty();
+      return;
     }
     if (!service.target.has("stop_grace_period")) {
       service.target.put("stop_grace_period", "30s");
     }
     checkFlushMethod(service, database.get());
-    return service.isPinned || overlays.isEmpty()
-        ? Optional.empty()
-        : Optional.of(keepNetwork(service, overlays));
+    if (volumes.stream().anyMatch(Plan.Volume::hasSpares)) {
+      addSpares(service);
+    }
+  }
+
+  private void addSpares(Draft service) {
+    Json deploy = service.target.child("deploy").put("replicas", 3);
+    deploy.child("restart_policy").put("condition", "any").remove("max_attempts");
+    Json placement = deploy.child("placement").put("max_replicas_per_node", 1);
+    if (placement.texts("constraints").stream().noneMatch(each -> each.contains("node.role"))) {
+      placement.put(
+          "constraints",
+          Stream.concat(placement.texts("constraints").stream(), Stream.of("node.role == manager"))
+              .toList());
+    }
+    findings.note(
+        "%s: it gets two spares, so 'docker service ls' shows 1/3: docs/how-to/spares.md",
+        service.name);
   }
 
   private void restartQuickly(Draft service) {
@@ -189,25 +208,5 @@ final class FailoverAdvice {
             service.name);
       }
     }
-  }
-
-  /** An idle container on every server, which then has the image and is on the networks. */
-  private static Json keepNetwork(Draft service, List<String> overlays) {
-    Json idle =
-        Json.object()
-            .put("image", service.target.text("image"))
-            .put("entrypoint", List.of("sleep", "2147483647"))
-            .put("user", "65534")
-            .put("stop_signal", "SIGKILL")
-            .put("healthcheck", Map.of("disable", true))
-            .put("networks", overlays);
-    List<Json> mounts =
-        service.image.fields("Config", "Volumes").keySet().stream()
-            .map(target -> Mount.tmpfs(target, ""))
-            .toList();
-    if (!mounts.isEmpty()) {
-      idle.put("volumes", mounts);
-    }
-    return idle.put("deploy", Json.object().put("mode", "global").put("endpoint_mode", "dnsrr"));
   }
 }

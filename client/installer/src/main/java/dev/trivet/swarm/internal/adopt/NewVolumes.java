@@ -68,6 +68,9 @@ final class NewVolumes {
     if (volume.isShared()) {
       settings.setSharing(Sharing.SHARING_DELEGATED);
     }
+    if (volume.hasSpares()) {
+      settings.setSpares(true);
+    }
     if (!owner.isEmpty()) {
       settings.setOwner(owner);
     }

@@ -36,7 +36,11 @@ public record Plan(
    * @param source the directory to copy; null if there is none
    */
   public record Volume(
-      String name, @Nullable Path source, boolean isShared, Set<String> services) {}
+      String name,
+      @Nullable Path source,
+      boolean isShared,
+      boolean hasSpares,
+      Set<String> services) {}
 
   @Override
   public String toString() {

@@ -92,16 +92,10 @@ public final class Planner {
     for (Draft service : drafts) {
       List<Plan.Volume> own =
           volumes.stream().filter(each -> each.services().contains(service.name)).toList();
-      Optional<Json> companion = advice.apply(service, own, networks.overlaysOf(service));
+      advice.apply(service, own, networks.overlaysOf(service));
       Json deploy = service.target.at("deploy");
       service.target.remove("deploy"); // It reads best at the end.
       services.put(service.name, service.target.put("deploy", deploy));
-      companion.ifPresent(
-          idle ->
-              services.put(
-                  Names.unused(
-                      service.name + "-keep-network", "-", project.services()::containsKey),
-                  idle));
     }
     return services;
   }

@@ -4,6 +4,7 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.Service;
 import dev.trivet.swarm.docker.Task;
 import dev.trivet.swarm.internal.SwarmSession;
+import dev.trivet.swarm.internal.operations.SpareServices;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +50,8 @@ final class Rollout {
         mode.has("Replicated")
             ? mode.number("Replicated", "Replicas")
             : Math.max(1, tasks.stream().filter(Task::isWanted).count());
-    if (ready.size() >= wanted) {
+    if (ready.size() >= wanted
+        || (!ready.isEmpty() && SpareServices.hasSpares(session.manager(), service))) {
       return Stream.of();
     }
     Optional<Task> telling =

@@ -335,7 +335,13 @@ final class Storage {
       if (directory != null) {
         checkNesting(volume, real(directory));
       }
-      planned.add(new Plan.Volume(volume.name, directory, volume.isShared(), volume.services()));
+      boolean hasSpares =
+          !volume.isShared() && volume.users.stream().allMatch(FailoverAdvice::getsSpares);
+      if (hasSpares) {
+        definitions.child(volume.key, "driver_opts").put("spares", "true");
+      }
+      planned.add(
+          new Plan.Volume(volume.name, directory, volume.isShared(), hasSpares, volume.services()));
     }
     return planned;
   }

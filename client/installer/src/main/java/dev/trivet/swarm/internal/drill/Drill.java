@@ -9,6 +9,7 @@ import dev.trivet.swarm.docker.Task;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.compose.HostPaths;
+import dev.trivet.swarm.internal.operations.SpareServices;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Moves a service with one replica to each other server that may run it, and then back. */
+/** Moves a service with one running replica to each other server that may run it, and then back. */
 public final class Drill {
   /**
    * What to move.
@@ -99,12 +100,18 @@ public final class Drill {
 
   /** Begins and ends with the server that runs the service. */
   private List<SwarmNode> route(Service service) {
-    if (service.json().number("Spec", "Mode", "Replicated", "Replicas") != 1) {
+    long replicas = service.json().number("Spec", "Mode", "Replicated", "Replicas");
+    boolean hasSpares = replicas > 1 && SpareServices.hasSpares(session.manager(), service);
+    if (hasSpares) {
+      progress.say("the spares of " + service.name() + " stop during the drill");
+    } else if (replicas != 1) {
       throw refusal(
           service,
           "does not have exactly one replica; to test its replicas, use 'trivet swarm maintenance'");
     }
-    if (service.json().text("UpdateStatus", "State").matches("updating|rollback_started")) {
+    // Swarm may wait for ever for a spare to run.
+    if (!hasSpares
+        && service.json().text("UpdateStatus", "State").matches("updating|rollback_started")) {
       progress.await(
           "the update of " + service.name() + " has ended",
           () ->

@@ -49,7 +49,10 @@ public final class Pin {
         Json.object()
             .put("constraint", constraint)
             .put("had_placement", spec.has("TaskTemplate", "Placement"))
+            .put("replicas", spec.number("Mode", "Replicated", "Replicas"))
             .put("update_config", spec.at("UpdateConfig"));
+    // Any other replicas are spares, which have no place on one server.
+    spec.child("Mode", "Replicated").put("Replicas", 1);
     spec.child("Labels").put(LABEL, note.toString());
     Json placement = spec.child("TaskTemplate", "Placement");
     List<String> constraints = new ArrayList<>(placement.texts("Constraints"));
@@ -102,6 +105,9 @@ public final class Pin {
     }
     if (!note.flag("had_placement") && placement.fields().isEmpty()) {
       spec.at("TaskTemplate").remove("Placement");
+    }
+    if (note.has("replicas")) {
+      spec.child("Mode", "Replicated").put("Replicas", note.number("replicas"));
     }
     spec.remove("UpdateConfig");
     if (note.has("update_config")) {

@@ -216,6 +216,18 @@ public final class Maintenance {
 
   /** A service that no other server can run is no reason to keep this one up, but is reported. */
   private void awaitMoved(Service service) {
+    if (SpareServices.hasSpares(session.manager(), service)
+        && session.swarm().tasks(service).stream()
+            .anyMatch(task -> task.isWanted() && !task.nodeId().isEmpty())) {
+      progress.await(
+          service.name() + " runs elsewhere",
+          () ->
+              session.swarm().tasks(service).stream().anyMatch(Task::isRunning)
+                  ? List.of()
+                  : List.of("no spare has taken over"));
+      progress.say(service.name() + " runs on another server");
+      return;
+    }
     progress.await(
         service.name() + " runs elsewhere",
         () ->

@@ -62,9 +62,12 @@ final class PlannerTest {
 
     assertThat(plan.volumes())
         .containsExactly(
-            new Plan.Volume("blog-data", directory.resolve("blog_data"), false, Set.of("app")),
-            new Plan.Volume("blog-uploads", directory.resolve("uploads"), false, Set.of("app")),
-            new Plan.Volume("blog-app-cache", directory.resolve(ANONYMOUS), false, Set.of("app")));
+            new Plan.Volume(
+                "blog-data", directory.resolve("blog_data"), false, false, Set.of("app")),
+            new Plan.Volume(
+                "blog-uploads", directory.resolve("uploads"), false, false, Set.of("app")),
+            new Plan.Volume(
+                "blog-app-cache", directory.resolve(ANONYMOUS), false, false, Set.of("app")));
     assertThat(plan.document().at("services", "app", "volumes"))
         .isEqualTo(
             yaml(
@@ -299,15 +302,17 @@ final class PlannerTest {
         .isEqualTo(
             yaml(
                 """
-                replicas: 1
+                replicas: 3
                 endpoint_mode: dnsrr
                 restart_policy: {condition: any, delay: 1s}
                 update_config: {order: stop-first}
                 rollback_config: {order: stop-first}
+                placement: {max_replicas_per_node: 1, constraints: [node.role == manager]}
                 """));
-    Json idle = plan.document().at("services", "db-keep-network");
-    assertThat(idle.text("image")).isEqualTo("mysql:8.0@sha256:1");
-    assertThat(idle.at("volumes")).isEqualTo(yaml("[{type: tmpfs, target: /var/lib/mysql}]"));
+    assertThat(plan.volumes()).singleElement().matches(Plan.Volume::hasSpares);
+    assertThat(plan.document().fields("volumes").values())
+        .singleElement()
+        .matches(volume -> volume.text("driver_opts", "spares").equals("true"));
     assertThat(plan.document().text("services", "init", "deploy", "restart_policy", "condition"))
         .isEqualTo("on-failure");
     assertThat(plan.localImages()).isEqualTo(Map.of("localhost:65536/blog-init:abababababab", ID));

@@ -97,7 +97,7 @@ function Notices({ check: { managers, unreportedServers, omittedServices } }) {
 }
 
 /** @param {{service: Message}} props */
-function Details({ service: { state, causes, volumes, isAlerting } }) {
+function Details({ service: { state, causes, volumes, isAlerting, spares } }) {
   const own = causes.filter(({ kind }) => kind !== "FEW_MANAGERS");
   const more = volumes.length - VOLUMES_IN_A_ROW;
   const note = (...content) => h("p", null, h(Muted, null, ...content));
@@ -128,6 +128,19 @@ function Details({ service: { state, causes, volumes, isAlerting } }) {
         volumes.slice(0, VOLUMES_IN_A_ROW).map(volumeLink),
         more > 0 && ` and ${more} more`,
       ),
+    spares && h(Spares, spares),
     state === "SURVIVES" && volumes.length === 0 && note("It keeps no data on its server."),
+  );
+}
+
+/** @param {{holder: string, ready: string[]}} props */
+function Spares({ holder, ready }) {
+  return h(
+    "p",
+    null,
+    holder ? ["Runs on ", h(Name, { text: holder }), ". "] : "No server has its volumes. ",
+    ready.length > 0
+      ? ["Spares are ready on ", h(Name, { text: ready.join(", ") }), "."]
+      : "No spare is ready.",
   );
 }

@@ -1,0 +1,66 @@
+package dev.trivet.plugin;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.plugin.internal.spares.LocalMounts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+
+/**
+ * The mounts of volumes with spares. Each serves one container at a time, so two replicas on one
+ * server never open the same files.
+ */
+final class SoleMounts implements LocalMounts {
+  /** The user that stands for a replica until its container has started. */
+  private static final String RESERVATION = "reserved";
+
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+
+  private final LiveMounts mounts;
+  private final MountOpener singleAttempt;
+
+  SoleMounts(LiveMounts mounts, MountOpener singleAttempt) {
+    this.mounts = mounts;
+    this.singleAttempt = singleAttempt;
+  }
+
+  /** For a container that is no replica. It waits as for any other volume. */
+  Path mount(String volume, String id, CallDeadline deadline) {
+    return mounts.mount(volume, id, deadline, null, users -> users.contains(id) || users.isEmpty());
+  }
+
+  boolean isUser(String volume, String id) {
+    return mounts.liveUsersOf(volume).contains(id);
+  }
+
+  @Override
+  public void reserve(String volume) {
+    var _ = mounts.mount(volume, RESERVATION, new CallDeadline(LIMIT), singleAttempt, Set::isEmpty);
+  }
+
+  @Override
+  public void release(String volume) {
+    mounts.unmount(volume, RESERVATION, new CallDeadline(LIMIT));
+  }
+
+  @Override
+  public Path claim(String volume, String mountId) {
+    MountOpener lost =
+        (_, _) -> {
+          throw ErrorCode.VOLUME_IN_USE.exception(
+              "the reserved mount of volume " + volume + " has ended");
+        };
+    return mounts.mount(
+        volume, mountId, new CallDeadline(VolumeDriver.LIMIT), lost, Set.of(RESERVATION)::equals);
+  }
+
+  @Override
+  public boolean isReservedOnly(String volume) {
+    return mounts.liveUsersOf(volume).equals(Set.of(RESERVATION));
+  }
+
+  @Override
+  public boolean isInUse(String volume) {
+    return !mounts.liveUsersOf(volume).isEmpty();
+  }
+}

@@ -1,0 +1,30 @@
+package dev.trivet.plugin.internal.spares;
+
+import java.nio.file.Path;
+
+/**
+ * This server's mounts, as spares need them. Methods block, and throw {@link
+ * dev.trivet.errors.TrivetException}.
+ */
+public interface LocalMounts {
+  /**
+   * Mounts the volume for a replica that is about to start, in one attempt. No container may be
+   * using it here.
+   */
+  void reserve(String volume);
+
+  /** Ends a reservation, and the mount unless a container uses it. */
+  void release(String volume);
+
+  /**
+   * Makes a container the user of a reserved mount, and returns its directory. No other may be
+   * using it.
+   */
+  Path claim(String volume, String mountId);
+
+  /** Whether the volume is reserved, and no container uses it. */
+  boolean isReservedOnly(String volume);
+
+  /** Whether a mount that works has a container or a reservation. */
+  boolean isInUse(String volume);
+}

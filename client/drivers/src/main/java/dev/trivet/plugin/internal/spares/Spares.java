@@ -1,0 +1,186 @@
+package dev.trivet.plugin.internal.spares;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.kernel.DeferredLinks;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.swarm.docker.Task;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicas that wait on this server. Docker does not say which container a Mount is for, so a
+ * Mount is taken for that of the oldest starting task that has none yet. A wrong guess can fail a
+ * task, which swarm replaces, but never gives a volume to two. Thread-safe.
+ */
+public final class Spares implements AutoCloseable {
+  /** Each has two virtual threads here, and one thread in Docker. */
+  private static final int MAX_REPLICAS = 200;
+
+  /** No volume's name begins with a dot. */
+  private static final String LINKS = ".spares";
+
+  /** The cluster's volumes. */
+  public interface Catalog {
+    /** Reads the volume from the cluster. */
+    VolumeRecord get(String name);
+
+    /** Whether the volume had spares when it was last read. Does not block. */
+    boolean hasSpares(String name);
+
+    /** The names for which {@link #hasSpares} is true. */
+    List<String> withSpares();
+  }
+
+  private final Path mountsDirectory;
+  private final LocalDocker docker;
+  private final Catalog catalog;
+  private final LocalMounts mounts;
+  private final Thread updater;
+
+  /**
+   * By the id of their task. One that has ended stays while the swarm lists its task as starting.
+   */
+  @GuardedBy("this") private final Map<String, Replica> replicas = new HashMap<>();
+
+  @GuardedBy("this") private @Nullable DeferredLinks links;
+
+  @GuardedBy("this") private boolean isClosed;
+
+  private Spares(Path mountsDirectory, Path dockerSocket, Catalog catalog, LocalMounts mounts) {
+    this.mountsDirectory = mountsDirectory;
+    this.docker = new LocalDocker(dockerSocket);
+    this.catalog = catalog;
+    this.mounts = mounts;
+    OutdatedHolders holders =
+        new OutdatedHolders(
+            docker, () -> catalog.withSpares().stream().filter(mounts::isInUse).toList());
+    this.updater = Thread.ofVirtual().name("outdated-holders").unstarted(holders::run);
+  }
+
+  /** Docker gets no request until a volume has spares. */
+  public static Spares start(
+      Path mountsDirectory, Path dockerSocket, Catalog catalog, LocalMounts mounts) {
+    Spares spares = new Spares(mountsDirectory, dockerSocket, catalog, mounts);
+    spares.updater.start();
+    return spares;
+  }
+
+  /**
+   * Handles a container's first Mount of a volume with spares, without waiting for the volume.
+   *
+   * @return null if the container is no replica of a service
+   * @throws dev.trivet.errors.TrivetException DOCKER_FAILED if the swarm does not respond
+   */
+  public @Nullable Path mount(String volume, String mountId) {
+    synchronized (this) {
+      // A takeover must not need the swarm.
+      for (Replica replica : replicas.values()) {
+        if (replica.isStarting()
+            && replica.volumes().contains(volume)
+            && mounts.isReservedOnly(volume)) {
+          return replica.mount(volume, mountId, links());
+        }
+      }
+    }
+    LocalDocker.Self self = docker.self();
+    if (self.id().isEmpty()) {
+      return null;
+    }
+    if (!self.isManager()) {
+      throw ErrorCode.NOT_PERMITTED.exception(
+          "volume %s has spares, which run only on the swarm's managers; give its service the constraint 'node.role == manager'"
+              .formatted(volume));
+    }
+    List<Task> starting = new ArrayList<>(docker.startingTasks(self.id(), volume));
+    // A task with a health check counts as starting until that passes.
+    starting.removeIf(task -> docker.hasStarted(task.id()));
+    return starting.isEmpty() ? null : assign(starting, volume, mountId);
+  }
+
+  private synchronized Path assign(List<Task> starting, String volume, String mountId) {
+    if (isClosed) {
+      throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
+    }
+    Set<String> listed = starting.stream().map(Task::id).collect(Collectors.toSet());
+    replicas
+        .entrySet()
+        .removeIf(
+            entry ->
+                entry.getValue().isOver()
+                    && !(entry.getValue().wasCancelled() && listed.contains(entry.getKey())));
+    for (Task task : starting) {
+      Replica known = replicas.get(task.id());
+      if (known == null) {
+        return add(task, volume, mountId);
+      }
+      if (!known.hasEnded() && !known.isStarting() && !known.hasCallFor(volume)) {
+        return known.mount(volume, mountId, links());
+      }
+    }
+    throw ErrorCode.VOLUME_IN_USE.exception(
+        "volume %s has spares, so only one container of its service may use it".formatted(volume));
+  }
+
+  @GuardedBy("this") private Path add(Task task, String volume, String mountId) {
+    if (replicas.size() >= MAX_REPLICAS) {
+      throw ErrorCode.TOO_MANY_REQUESTS.exception(
+          MAX_REPLICAS + " replicas are waiting on this server, which is the limit");
+    }
+    List<String> volumes =
+        ServiceView.volumesOf(task).stream()
+            .filter(name -> name.equals(volume) || catalog.hasSpares(name))
+            .toList();
+    Replica replica = new Replica(task, volumes, catalog::get, mounts, docker);
+    Path path = replica.mount(volume, mountId, links());
+    replicas.put(task.id(), replica);
+    replica.start();
+    return path;
+  }
+
+  @GuardedBy("this") private DeferredLinks links() {
+    try {
+      if (links == null || !links.isMounted()) {
+        links = DeferredLinks.mount(mountsDirectory.resolve(LINKS));
+      }
+      return links;
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot mount the directory in which spares wait: " + e.getMessage(), e);
+    }
+  }
+
+  /** An unknown id is ignored. */
+  public synchronized void unmount(String volume, String mountId) {
+    replicas.values().forEach(replica -> replica.unmount(volume, mountId));
+  }
+
+  /** The volumes for which a spare is ready on this server, by name. */
+  public synchronized List<String> awaitedVolumes() {
+    return replicas.values().stream()
+        .filter(Replica::isReadySpare)
+        .flatMap(replica -> replica.volumes().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** Fails the waiting tasks, which swarm then replaces. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    updater.interrupt();
+    replicas.values().forEach(replica -> replica.cancel("the driver is stopping"));
+    if (links != null) {
+      links.close();
+      links = null;
+    }
+  }
+}
