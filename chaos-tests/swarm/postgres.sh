@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # common.sh sets the variables
-# The PostgreSQL example as the load of a swarm test. Source it after common.sh.
+# PostgreSQL as the load of a swarm test. Source it after common.sh.
 
 export POSTGRES_PASSWORD=example
 committer=
@@ -22,10 +22,11 @@ sql() { PGPASSWORD=$POSTGRES_PASSWORD timeout "${SQL_TIMEOUT:-60}" psql -XAtq -c
 
 # shellcheck disable=SC2120  # the options are optional
 deploy_postgres() { # deploy_postgres [OPTION...]
-  on "$manager" stack deploy --resolve-image never -c "$home/deploy/examples/postgres.yml" "$@" postgres
+  on "$manager" stack deploy --resolve-image never -c "$here/single-postgres.yml" "$@" postgres
   await_postgres
 }
 is_on_network() { [[ -n $(container_of "$1" postgres_keep-network) ]]; } # is_on_network SERVER
+has_spare() { on "$1" volume inspect -f '{{.Status.here}}' "$2" | grep -q 'a spare is waiting'; } # has_spare SERVER VOLUME
 await_postgres() {
   sql_servers 1 2 3
   within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'

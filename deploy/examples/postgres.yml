@@ -1,4 +1,4 @@
-# PostgreSQL on a Trivet volume. If its server is lost, swarm starts it on another one, with every commit. See docs/how-to/examples.md
+# PostgreSQL on a Trivet volume. If its server is lost, a spare on another one takes over, with every commit. See docs/how-to/examples.md
 #   POSTGRES_PASSWORD=... docker stack deploy -c deploy/examples/postgres.yml postgres
 #   psql -h 10.0.0.1,10.0.0.2,10.0.0.3 -U postgres
 version: "3.8"
@@ -16,27 +16,16 @@ services:
     networks: [clients]
     stop_grace_period: 30s
     deploy:
-      replicas: 1
+      # One replica runs, and two wait for its volume: docs/how-to/spares.md
+      replicas: 3
+      placement: {max_replicas_per_node: 1, constraints: [node.role == manager]}
       endpoint_mode: dnsrr
-      # The delay also applies after a lost server; the default is 5 s.
       restart_policy: {condition: any, delay: 1s}
       # The volume has one mount at a time, so the old container stops first.
       update_config: {order: stop-first}
       rollback_config: {order: stop-first}
       resources:
         limits: {memory: 512M}
-
-  # Optional: an idle container on every server. In a failover, the new server then has the image and is on the network already.
-  # Docker can otherwise wait 12 s for the lost server while it joins the network.
-  keep-network:
-    image: ${POSTGRES_IMAGE:-postgres:17}
-    logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
-    entrypoint: [sleep, "2147483647"]
-    user: "65534"
-    stop_signal: SIGKILL
-    volumes: [{type: tmpfs, target: /var/lib/postgresql/data}]  # instead of the image's anonymous volume
-    networks: [clients]
-    deploy: {mode: global, endpoint_mode: dnsrr}
 
 networks:
   clients:
@@ -45,4 +34,4 @@ networks:
     driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
-  data: {driver: trivet}
+  data: {driver: trivet, driver_opts: {spares: "true"}}

@@ -1,0 +1,208 @@
+# shellcheck shell=bash disable=SC2154,SC2034  # common.sh and spares-lab.sh set and read the variables
+# The parts of `spares` that make servers, managers and Trivet fail.
+
+managers_traffic() { # managers_traffic -I|-D: blocks or unblocks what the managers send each other
+  local i
+  for i in $(up_servers); do lab exec "$i" iptables "$1" INPUT -p tcp --dport 2377 -m length --length 100:65535 -j DROP 2>/dev/null || [[ $1 == -D ]]; done
+}
+has_no_quorum() { local i; for i in $(up_servers); do ! ON_TIMEOUT=8 on "$i" node update --label-add "asked=$RANDOM" "n$i" || return 1; done; }
+
+test_no_quorum() {
+  local victim blocked
+  deploy_database postgres
+  victim=$(holder_of postgres_db)
+  start_client postgres "$(others "$victim" | head -n 1)"
+  # The agent names the holder's container to the cluster within a few seconds.
+  within 60 "the cluster knows the holder's task" eval 'trivet volume inspect postgres_data -o json | grep -q postgres_db\\.'
+  managers_traffic -I
+  blocked=$SECONDS
+  within 120 "the managers have no quorum" has_no_quorum
+  # Docker gives up on a mount after two minutes.
+  sleep $((blocked + 135 - SECONDS))
+  [[ $(holder_of postgres_db) == "$victim" ]] || fail "the database has moved without a fault of its own"
+  cut_power "$victim"
+  await_commit postgres "$dark"
+  has_no_quorum 2>/dev/null || fail "the managers have a quorum"
+  require_commits postgres
+  managers_traffic -D
+  stop_client postgres
+  restore_power "$victim"
+  await_spares postgres_db
+}
+
+runs_on_other() { holder_of "$1" | grep -vx "$2" >/dev/null; } # runs_on_other SERVICE SERVER
+
+test_partition() {
+  local victim container since
+  deploy_database postgres
+  read -r victim container < <(running postgres_db)
+  manager=$(others "$victim" | head -n 1)
+  start_client postgres "$manager"
+  lab partition "$victim"
+  since=$(now_ms)
+  await_commit postgres "$since"
+  runs_on_other postgres_db "$victim" || fail "no spare has taken over"
+  if ON_TIMEOUT=10 on "$victim" exec "$container" psql -U postgres -c 'insert into commits values (1)' &>/dev/null; then fail "the former holder still commits"; fi
+  lab heal
+  within 120 "the former holder has stopped" eval "[[ -z \$(container_of $victim postgres_db) ]]"
+  await_recovery
+  await_spares postgres_db
+  require_commits postgres
+  [[ -z $(query postgres 'select n from commits where n = 1') ]] || fail "the former holder's row is in the database"
+  stop_client postgres
+}
+
+test_reboot() {
+  local i before spare
+  deploy_database postgres
+  before=$(running postgres_db)
+  spare=$(others "${before% *}" | head -n 1)
+  manager=${before% *}
+  start_client postgres "$manager"
+  lab exec "$spare" pkill -x dockerd
+  within 150 "Docker stops although a spare waits" eval "! lab exec $spare pidof dockerd"
+  lab kill-node "$spare" &>/dev/null || true
+  restore_power "$spare"
+  await_spares postgres_db
+  [[ $(running postgres_db) == "$before" ]] || fail "the database has moved"
+
+  stop_client postgres
+  for i in 1 2 3; do lab kill-node "$i" >/dev/null; done
+  for i in 1 2 3; do lab start-node "$i" >/dev/null & done
+  wait
+  await_recovery
+  await_spares postgres_db
+  within 120 "the database responds" query postgres 'select 1'
+  require_commits postgres
+}
+
+trivet_leader() { trivet cluster status -o json | sed -n 's/.*"leader": *"n\([0-9]\)".*/\1/p' | head -n 1; }
+kill_trivet_leader() {
+  local leader
+  leader=$(trivet_leader)
+  say "killing Trivet's leader on server $leader"
+  on "$leader" kill "$(container_of "$leader" "trivet_node-$leader")" >/dev/null
+  sleep 5
+  await_recovery
+}
+hog_cpu() { # hog_cpu SERVER: for a minute, with four programs for each core
+  say "a CPU hog on server $1"
+  on "$1" run --rm --network none --entrypoint sh "$POSTGRES_IMAGE" -c "for i in $(seq -s ' ' $((4 * $(nproc)))); do (while :; do :; done) & done; sleep 60"
+}
+stall_server() { # stall_server SERVER: for longer than a lease, and too briefly for swarm to give it up
+  say "server $1 stalls"
+  lab pause "$1"
+  sleep 15
+  lab resume "$1"
+  await_recovery
+}
+restart_driver() {
+  say "restarting the driver on server $1"
+  ON_TIMEOUT=200 on "$1" restart trivet-volume-driver >/dev/null
+}
+upgrade_trivet() {
+  local i next=trivet:spares-$RANDOM daemons=()
+  say "upgrading Trivet"
+  printf 'FROM %s\nLABEL next=%s\n' "$image" "$next" | DOCKER_BUILDKIT=0 on 1 build -q -t "$next" - >/dev/null
+  for i in 1 2 3; do daemons+=(--daemon "$LAB_NET.$i=unix://$LAB_DIR/n$i/run/docker.sock"); done
+  "$home/trivet" swarm upgrade --image "$next" "${daemons[@]}" || fail "the upgrade failed"
+}
+
+test_steady() {
+  local before holder load fault seconds=${SPARES_STEADY_SECONDS:-1800} end
+  deploy_database postgres
+  before=$(running postgres_db)
+  holder=${before% *}
+  on "$holder" exec "${before#* }" pgbench -q -i -s 2 -U postgres 2>/dev/null
+  ON_TIMEOUT=$((seconds + 900)) on "$holder" exec "${before#* }" pgbench -c 4 -R 50 -T "$seconds" -U postgres >"$work/pgbench" 2>&1 &
+  load=$! end=$((SECONDS + seconds))
+  set -- kill_trivet_leader restart_driver hog_cpu stall_server upgrade_trivet
+  while ((SECONDS < end)); do
+    for fault in "$@"; do
+      await_spares postgres_db
+      "$fault" "$holder"
+      [[ $(running postgres_db) == "$before" ]] || fail "$fault has moved the database"
+    done
+    set -- kill_trivet_leader
+    sleep 20
+  done
+  wait "$load" || fail "pgbench has failed: $(<"$work/pgbench")"
+  say "the database has stayed on server $holder; $(grep 'actually processed' "$work/pgbench")"
+  [[ $(query postgres 'select (select sum(abalance) from pgbench_accounts) = (select sum(delta) from pgbench_history)') == t ]] || fail "the balances are wrong"
+}
+
+# move_database DATABASE SERVER...: stops it until it runs on one of these servers.
+move_database() {
+  local server container
+  while read -r server container < <(running "$1_db") && [[ " ${*:2} " != *" $server "* ]]; do
+    on "$server" stop -t 30 "$container" >/dev/null
+    if [[ $1 == single ]]; then within 120 "it runs again" runs_once single_db; else await_spares "$1_db"; fi
+    within 120 "it responds" query "$1" 'select 1'
+  done >/dev/null
+}
+
+# cut_database ROLE DATABASE...: cuts the power of the first one's server, after moving it to a leader or a follower of the swarm.
+cut_database() {
+  local role=$1 database leader victim commit lost=()
+  leader=$(swarm_leader)
+  if [[ $role == leader ]]; then victim=$leader; else victim=$(others "$leader" | paste -sd' '); fi
+  # shellcheck disable=SC2086
+  move_database "$2" $victim
+  victim=$(holder_of "$2_db")
+  for database in "${@:2}"; do
+    [[ $(holder_of "${database}_db") != "$victim" ]] || lost+=("$database")
+    start_client "$database" "$(others "$victim" | shuf -n 1)"
+  done
+  sleep $((6 + RANDOM % 3)).$((RANDOM % 10))
+  say "power cut of server $victim, the swarm's $role, with ${lost[*]}; Trivet's leader is on server $(trivet_leader)"
+  cut_power "$victim"
+  for database in "${@:2}"; do
+    # A commit that began just before the links vanished may still be that of the lost server.
+    await_commit "$database" $((dark + 1000)) >/dev/null
+    commit=$(commit_after "$database" $((dark + 1000)))
+    if [[ " ${lost[*]} " == *" $database "* ]]; then
+      echo "$database $role $((commit - dark))" >>"$work/times"
+      say "$database: the first commit by its name came after $((commit - dark)) ms"
+    fi
+  done
+  for database in "${@:2}"; do
+    stop_client "$database"
+    require_commits "$database"
+  done
+  restore_power "$victim"
+}
+
+print_times() { # print_times PATTERN
+  grep -E "$1" "$work/times" | cut -d' ' -f3 | sort -n |
+    awk -v what="$1" '{t[NR] = $1} END {if (NR) printf "%s: %d failovers, median %.1f s, worst %.1f s\n", what, NR, (t[int((NR + 1) / 2)] + t[int(NR / 2) + 1]) / 2000, t[NR] / 1000}'
+}
+
+test_cuts() {
+  local round roles=(leader follower) databases=(postgres mariadb) first
+  deploy_database postgres
+  deploy_database mariadb
+  for ((round = 0; round < ${SPARES_CUTS:-20}; round++)); do
+    first=$((round / 2 % 2))
+    cut_database "${roles[round % 2]}" "${databases[first]}" "${databases[1 - first]}"
+    await_spares postgres_db
+    await_spares mariadb_db
+  done
+  query mariadb 'check table commits extended' | grep -q 'status.OK$' || fail "MariaDB's table is damaged"
+  for first in 'postgres|mariadb' postgres mariadb '(postgres|mariadb) leader' '(postgres|mariadb) follower'; do print_times "$first" || true; done
+}
+
+test_single() {
+  local round constraint roles=(leader follower) operators=('==' '!=')
+  remove_database postgres
+  remove_database mariadb
+  deploy_database single
+  for ((round = 0; round < ${SPARES_SINGLE_CUTS:-4}; round++)); do
+    constraint="node.hostname ${operators[round % 2]} n$(swarm_leader)"
+    on "$manager" service update --detach --no-resolve-image --constraint-add "$constraint" single_db >/dev/null
+    sleep 10
+    within 120 "it responds" query single 'select 1'
+    on "$manager" service update --detach --no-resolve-image --constraint-rm "$constraint" single_db >/dev/null
+    cut_database "${roles[round % 2]}" single
+  done
+  for round in single 'single leader' 'single follower'; do print_times "$round" || true; done
+}
