@@ -1,7 +1,5 @@
 package dev.trivet.api.internal.services;
 
-import dev.trivet.proto.log.SessionRecord;
-import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.proto.internal.services.Baseline;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.ServerReport;
@@ -12,8 +10,10 @@ import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.proto.internal.services.Swarm;
 import dev.trivet.proto.internal.services.SwarmServer;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.cluster.ServerReports;
+import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -50,12 +50,19 @@ public final class SurvivalCheck {
   public static ServicesCheck of(
       Rows rows, List<VolumeRecord> volumes, @Nullable Swarm current, long nowMillis) {
     return of(
-        ServerReports.recent(rows, nowMillis), ServerReports.baseline(rows), volumes.stream().map(volume -> withHolder(rows, volume)).toList(), current); }
+        ServerReports.recent(rows, nowMillis),
+        ServerReports.baseline(rows),
+        volumes.stream().map(volume -> withHolder(rows, volume)).toList(),
+        current);
+  }
 
-private static VolumeRecord withHolder(Rows rows, VolumeRecord volume) {
-List<SessionRecord> mounts = volume.getSpares() ? VolumeQueries.mounts(rows, volume) : List.of();
-return mounts.isEmpty() ? volume : volume.toBuilder().setMountedBy(mounts.getFirst().getHolder()).build();
-}
+  private static VolumeRecord withHolder(Rows rows, VolumeRecord volume) {
+    List<SessionRecord> mounts =
+        volume.getSpares() ? VolumeQueries.mounts(rows, volume) : List.of();
+    return mounts.isEmpty()
+        ? volume
+        : volume.toBuilder().setMountedBy(mounts.getFirst().getHolder()).build();
+  }
 
   static ServicesCheck of(
       List<ServerReport> reports,

@@ -99,10 +99,13 @@ final class LocalDocker {
    * Needs no swarm. It lists, because Docker locks a container against inspection while it starts.
    */
   boolean hasStarted(String taskId) {
-return get("/containers/json?all=1&" + Daemon.filter("label", TASK_LABEL + "=" + taskId)).list().stream().anyMatch(container -> !container.text("State").equals("created"));
-}
+    return get("/containers/json?all=1&" + Daemon.filter("label", TASK_LABEL + "=" + taskId))
+        .list()
+        .stream()
+        .anyMatch(container -> !container.text("State").equals("created"));
+  }
 
-List<RunningTask> runningWith(String volume) {
+  List<RunningTask> runningWith(String volume) {
     return get("/containers/json?" + Daemon.filter("volume", volume)).list().stream()
         .filter(container -> container.has("Labels", TASK_LABEL))
         .map(

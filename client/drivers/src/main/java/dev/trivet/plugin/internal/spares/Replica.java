@@ -211,9 +211,9 @@ final class Replica {
     }
     long now = System.nanoTime();
     boolean isRenewable = !view.isUpdating() && now - view.requestedNanos() < RECENT.toNanos();
-    boolean isLocked = view.task(task.id()).filter(own -> own.state().equals("starting")).isPresent();
-if (isLocked && now - beganNanos > LOCKED_LIMIT.toNanos()
-        && isRenewable) {
+    boolean isLocked =
+        view.task(task.id()).filter(own -> own.state().equals("starting")).isPresent();
+    if (isLocked && now - beganNanos > LOCKED_LIMIT.toNanos() && isRenewable) {
       return Optional.of("Docker has locked its container for too long; swarm starts another");
     }
     return rule.objection(view);

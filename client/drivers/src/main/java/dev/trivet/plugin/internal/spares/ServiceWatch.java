@@ -42,7 +42,9 @@ final class ServiceWatch implements AutoCloseable {
     return view;
   }
 
-  boolean hasStarted() { return hasStarted; }
+  boolean hasStarted() {
+    return hasStarted;
+  }
 
   boolean isDaemonGone() {
     return isDaemonGone;

@@ -61,7 +61,10 @@ final class VolumeReplacement {
     if (find(copy).isEmpty()) {
       VolumeRecord present = requirePresent();
       CreateVolumeRequest.Builder clone =
-          CreateVolumeRequest.newBuilder().setName(copy).setFrom(name);
+          CreateVolumeRequest.newBuilder()
+              .setName(copy)
+              .setFrom(name)
+              .setSpares(present.getSpares());
       if (present.hasDriverMountOptions()) {
         clone.setDriverMountOptions(present.getDriverMountOptions());
       }
@@ -121,6 +124,9 @@ final class VolumeReplacement {
           present.getSharing() == Sharing.SHARING_UNSPECIFIED
               ? Sharing.SHARING_STRICT
               : present.getSharing());
+    }
+    if (present.getSpares() != staged.getSpares()) {
+      change.setSpares(present.getSpares());
     }
     long needed = staged.getUsedBytes() + staged.getInodeCount() * INODE_BYTES;
     if (present.getQuotaBytes() == 0 || present.getQuotaBytes() >= needed) {
