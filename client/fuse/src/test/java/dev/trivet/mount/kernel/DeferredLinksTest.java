@@ -40,10 +40,8 @@ final class DeferredLinksTest {
   /** Returns once the program sleeps in its system call. */
   private static Process startReading(DeferredLinks.Link link) throws IOException {
     Process reader = new ProcessBuilder("cat", link.path().resolve("file").toString()).start();
-    Path waitsIn = Path.of("/proc/" + reader.pid() + "/wchan");
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> Files.readString(waitsIn).matches("request_wait_answer|.*fuse.*"));
+    Path status = Path.of("/proc/" + reader.pid() + "/status");
+    await().atMost(Duration.ofMinutes(1)).until(() -> Files.readString(status).contains("sleep"));
     return reader;
   }
 
