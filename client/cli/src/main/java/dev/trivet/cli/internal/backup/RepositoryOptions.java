@@ -45,7 +45,7 @@ public final class RepositoryOptions {
   @Option(
       names = "--repo",
       paramLabel = "LOCATION",
-      description = "The repository: DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
+      description = "DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
   private String location = "";
 
   @Option(
