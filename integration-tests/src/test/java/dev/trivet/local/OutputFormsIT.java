@@ -209,6 +209,11 @@ final class OutputFormsIT {
           Use.of("webhook dismiss", "hook", ""),
           Use.refused("webhook skip", "hook", 2),
           Use.after("webhook set gone RECEIVER --type events", "webhook rm", "gone", ""),
+          Use.after(
+              "backup create --repo SCRATCH/hooks",
+              "backup definitions",
+              "--repo SCRATCH/hooks",
+              "hook\n"),
           Use.after("bucket create rules-@", "bucket events add", "rules-@ hook", ".+\n"),
           Use.after(
               "bucket create rules-@;bucket events add rules-@ hook",
