@@ -210,9 +210,9 @@ final class OutputFormsIT {
           Use.refused("webhook skip", "hook", 2),
           Use.after("webhook set gone RECEIVER --type events", "webhook rm", "gone", ""),
           Use.after(
-              "backup create --repo SCRATCH/hooks",
+              "backup create --repo SCRATCH/hooks --repo-key-file SCRATCH/key",
               "backup definitions",
-              "--repo SCRATCH/hooks",
+              "--repo SCRATCH/hooks --repo-key-file SCRATCH/key",
               "hook\n"),
           Use.after("bucket create rules-@", "bucket events add", "rules-@ hook", ".+\n"),
           Use.after(
