@@ -79,10 +79,11 @@ remove_database() {
 }
 
 # start_client DATABASE SERVER: a container that commits one row after another, and records the start and end of each that is acknowledged.
+# An attempt has a time limit, because a connection to a lost server would hang.
 start_client() {
   local loop
   # shellcheck disable=SC2016
-  loop='while :; do n=$(date +%s%3N); if $CLIENT "insert into commits values ($n)"; then echo "$n $(date +%s%3N)" >>/committed; fi; sleep 0.2; done'
+  loop='while :; do n=$(date +%s%3N); if timeout 4 $CLIENT "insert into commits values ($n)"; then echo "$n $(date +%s%3N)" >>/committed; fi; sleep 0.2; done'
   client_servers[$1]=$2
   on "$2" run -d --name "$1-client" --network "$1_clients" --stop-signal KILL -v "$work/$1.committed:/committed" \
     -e "CLIENT=$(client_command "$1")" --entrypoint sh "$(image_of "$1")" -fc "$loop" >/dev/null
