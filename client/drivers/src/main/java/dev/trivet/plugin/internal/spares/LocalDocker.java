@@ -59,6 +59,13 @@ final class LocalDocker {
     return new Self(swarm.text("NodeID"), swarm.flag("ControlAvailable"));
   }
 
+  /** As HOST:PORT. */
+  List<String> managerAddresses() {
+    return get("/info").at("Swarm", "RemoteManagers").list().stream()
+        .map(manager -> manager.text("Addr"))
+        .toList();
+  }
+
   /**
    * The tasks on a server that have the volume and whose container may be yet to start, oldest
    * first.

@@ -44,6 +44,7 @@ public final class Spares implements AutoCloseable {
   private final Catalog catalog;
   private final LocalMounts mounts;
   private final Thread updater;
+  private final Thread connectionWatch;
 
   /**
    * By the id of their task. One that has ended stays while the swarm lists its task as starting.
@@ -63,13 +64,16 @@ public final class Spares implements AutoCloseable {
         new OutdatedHolders(
             docker, () -> catalog.withSpares().stream().filter(mounts::isInUse).toList());
     this.updater = Thread.ofVirtual().name("outdated-holders").unstarted(holders::run);
+    this.connectionWatch =
+        Thread.ofVirtual().name("lost-managers").unstarted(new LostManagers(docker)::run);
   }
 
-  /** Docker gets no request until a volume has spares. */
+  /** Docker gets no request until a volume has spares, or a TCP connection seems lost. */
   public static Spares start(
       Path mountsDirectory, Path dockerSocket, Catalog catalog, LocalMounts mounts) {
     Spares spares = new Spares(mountsDirectory, dockerSocket, catalog, mounts);
     spares.updater.start();
+    spares.connectionWatch.start();
     return spares;
   }
 
@@ -177,6 +181,7 @@ public final class Spares implements AutoCloseable {
   public synchronized void close() {
     isClosed = true;
     updater.interrupt();
+    connectionWatch.interrupt();
     replicas.values().forEach(replica -> replica.cancel("the driver is stopping"));
     if (links != null) {
       links.close();
