@@ -253,6 +253,10 @@ public final class ClusterVerdict {
 
   /** Why a member could not take over now; empty if it could. */
   private Optional<Finding> problem(MemberStatus member) {
+    return unnamedProblem(member).map(finding -> Findings.about(member.getName(), finding));
+  }
+
+  private Optional<Finding> unnamedProblem(MemberStatus member) {
     String name = member.getName();
     if (!member.getIsReachable()) {
       boolean isUnused = status.hasLayout() && !holders.contains(name) && !voters.contains(member);

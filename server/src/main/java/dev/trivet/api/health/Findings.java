@@ -213,6 +213,10 @@ final class Findings {
             .formatted(volume.isEmpty() ? "doctor" : "volume close-journal " + volume));
   }
 
+  static Finding about(String subject, Finding finding) {
+    return finding.toBuilder().setSubject(subject).build();
+  }
+
   static Finding critical(Kind kind, String text, String nextStep) {
     return finding(Level.CRITICAL, kind, text, nextStep);
   }

@@ -85,17 +85,19 @@ final class QuotaFindings {
           "run 'trivet cluster status' as root to see which one");
     }
     boolean isVolume = use.kind().equals("volume");
-    return Findings.warning(
-        kind,
-        (isVolume ? "Volume " : "Bucket ")
-            + use.name()
-            + (use.isFull()
-                ? full
-                : " has used " + (int) (use.fraction() * 100) + "% of its quota"),
-        "delete %s, or run 'trivet %s update %s --quota SIZE'"
-            .formatted(
-                isVolume ? "files" : "objects, old versions or unfinished uploads",
-                use.kind(),
-                use.name()));
+    Finding finding =
+        Findings.warning(
+            kind,
+            (isVolume ? "Volume " : "Bucket ")
+                + use.name()
+                + (use.isFull()
+                    ? full
+                    : " has used " + (int) (use.fraction() * 100) + "% of its quota"),
+            "delete %s, or run 'trivet %s update %s --quota SIZE'"
+                .formatted(
+                    isVolume ? "files" : "objects, old versions or unfinished uploads",
+                    use.kind(),
+                    use.name()));
+    return Findings.about(use.kind() + " " + use.name(), finding);
   }
 }

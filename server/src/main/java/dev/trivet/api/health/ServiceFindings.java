@@ -38,10 +38,12 @@ final class ServiceFindings {
 
   private static Finding named(ServiceCheck service) {
     Cause first = service.getCauses(0);
-    return Findings.warning(
-        Kind.SERVICE_AT_RISK,
-        "Service " + service.getName() + " may not survive its server: " + first.getText(),
-        first.getNextStep());
+    Finding finding =
+        Findings.warning(
+            Kind.SERVICE_AT_RISK,
+            "Service " + service.getName() + " may not survive its server: " + first.getText(),
+            first.getNextStep());
+    return Findings.about("service " + service.getName(), finding);
   }
 
   private static Finding unnamed() {

@@ -80,27 +80,39 @@ final class AlertFilter {
     for (Finding finding : verdict.getFindingsList()) {
       Finding.Kind kind =
           finding.getKind() == Finding.Kind.NO_LEADER ? Finding.Kind.NO_QUORUM : finding.getKind();
-      add(problems, kind, finding.getLevel());
-      if (kind == Finding.Kind.MEMBER_DOWN) {
-        add(problems, Finding.Kind.MEMBER_BEHIND, Verdict.Level.WARNING);
-      } else if (kind == Finding.Kind.QUOTA_FULL) {
-        add(problems, Finding.Kind.QUOTA_LOW, Verdict.Level.WARNING);
-      } else if (finding.getLevel() == Verdict.Level.CRITICAL) {
+      ReportedProblem problem =
+          ReportedProblem.newBuilder().setKind(kind).setLevel(finding.getLevel()).build();
+      add(problems, problem, finding.getSubject());
+      Finding.Kind milder =
+          switch (kind) {
+            case MEMBER_DOWN -> Finding.Kind.MEMBER_BEHIND;
+            case QUOTA_FULL -> Finding.Kind.QUOTA_LOW;
+            case NO_SPACE -> Finding.Kind.DISK_LOW;
+            default -> kind;
+          };
+      if (milder != kind || finding.getLevel() == Verdict.Level.CRITICAL) {
         add(
             problems,
-            kind == Finding.Kind.NO_SPACE ? Finding.Kind.DISK_LOW : kind,
-            Verdict.Level.WARNING);
+            problem.toBuilder().setKind(milder).setLevel(Verdict.Level.WARNING).build(),
+            finding.getSubject());
       }
     }
     return problems;
   }
 
-  private static void add(Set<ReportedProblem> problems, Finding.Kind kind, Verdict.Level level) {
-    ReportedProblem.Builder problem = ReportedProblem.newBuilder().setKind(kind).setLevel(level);
-    for (int ordinal = 0; ordinal < MAX_OF_A_KIND; ordinal++) {
-      if (problems.add(problem.setOrdinal(ordinal).build())) {
-        return;
-      }
+  /** The subject makes it news that one member is down when another has just returned. */
+  private static void add(Set<ReportedProblem> problems, ReportedProblem problem, String subject) {
+    int alike =
+        (int)
+            problems.stream()
+                .filter(
+                    other ->
+                        other.getKind() == problem.getKind()
+                            && other.getLevel() == problem.getLevel())
+                .count();
+    if (alike < MAX_OF_A_KIND) {
+      int ordinal = subject.isEmpty() ? alike : subject.hashCode() | Integer.MIN_VALUE;
+      problems.add(problem.toBuilder().setOrdinal(ordinal).build());
     }
   }
 }

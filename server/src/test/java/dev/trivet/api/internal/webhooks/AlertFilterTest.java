@@ -42,6 +42,19 @@ final class AlertFilterTest {
   }
 
   @Test
+  void aNodeThatIsLostJustAfterAnotherHasReturnedIsNews() {
+    hold(600, about("n1", DOWN));
+    hold(30, about("n1", BEHIND));
+    hold(600, about("n2", DOWN));
+    hold(90, about("n2", BEHIND));
+    hold(600);
+
+    assertThat(messages)
+        .containsExactly(
+            "WORSE [MEMBER_DOWN]", "WORSE [MEMBER_DOWN]", "BETTER [MEMBER_DOWN]", "BETTER []");
+  }
+
+  @Test
   void aNodeThatKeepsCrashingCausesOneAlert() {
     for (int i = 0; i < 100; i++) {
       hold(20, DOWN);
@@ -111,6 +124,10 @@ final class AlertFilterTest {
         messages.add(alert.change() + " " + all.stream().map(Finding::getKind).toList());
       }
     }
+  }
+
+  private static Finding about(String subject, Finding finding) {
+    return finding.toBuilder().setSubject(subject).build();
   }
 
   private static Finding finding(Finding.Kind kind, Verdict.Level level) {
