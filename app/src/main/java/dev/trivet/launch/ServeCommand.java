@@ -267,11 +267,12 @@ final class ServeCommand implements Callable<Integer> {
     Thread serving = Thread.currentThread();
     CompletableFuture<Boolean> orderly = new CompletableFuture<>();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(serving, orderly), "stop"));
+    // The compiler would take a third of the CPU time of the start.
+    CompilerPriority.lower();
     try (Node node = start(options, exit)) {
       if (logFormat == LogOptions.Format.text) {
         Banner.print(node, options, System.err);
       }
-      CompilerPriority.lower();
       return exit.await();
     } catch (InterruptedException _) {
       // A requested stop. The node is closed by now.

@@ -2,6 +2,7 @@ package dev.trivet.node;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.common.base.Suppliers;
 import com.google.common.base.Throwables;
 import dev.trivet.api.auth.Passwords;
 import dev.trivet.api.edge.Statuses;
@@ -18,7 +19,6 @@ import dev.trivet.state.auth.AccessRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -65,7 +65,9 @@ final class AuthBootstrap {
                 options, () -> "waiting until authentication is on" + obstacle);
         Passwords passwords = Passwords.configured()) {
       port.start();
-      CompletableFuture<HashedPassword> hash = passwords.hash(password);
+      // A node that is only replaying its log must not spend its CPU time on this.
+      Supplier<Future<HashedPassword>> hash =
+          Suppliers.memoize(() -> passwords.hash(password))::get;
       while (!isEnabled()) {
         if (fatal.isDone()) {
           Throwables.throwIfUnchecked(fatal.resultNow());
@@ -86,14 +88,14 @@ final class AuthBootstrap {
     return current.isEnabled() && !current.equals(AccessRules.CLOSED);
   }
 
-  private void enable(Future<HashedPassword> password)
+  private void enable(Supplier<Future<HashedPassword>> password)
       throws ExecutionException, TimeoutException, InterruptedException {
     // A node that is only catching up has nothing to propose.
     var _ = get(log.readBarrier());
     if (isEnabled()) {
       return;
     }
-    HashedPassword hash = get(password);
+    HashedPassword hash = get(password.get());
     for (Command.Builder command :
         List.of(
             Command.newBuilder().setAddUser(AddUser.newBuilder().setName(ROOT).setPassword(hash)),
