@@ -113,8 +113,8 @@ test_steady() {
   deploy_database postgres
   before=$(running postgres_db)
   holder=${before% *}
-  on "$holder" exec "${before#* }" pgbench -q -i -s 2 -U postgres 2>/dev/null
-  ON_TIMEOUT=$((seconds + 900)) on "$holder" exec "${before#* }" pgbench -c 4 -R 50 -T "$seconds" -U postgres >"$work/pgbench" 2>&1 &
+  on "$holder" exec "${before#* }" pgbench -q -i -s 2 -U postgres postgres
+  ON_TIMEOUT=$((seconds + 900)) on "$holder" exec "${before#* }" pgbench -c 4 -R 50 -T "$seconds" -U postgres postgres >"$work/pgbench" 2>&1 &
   load=$! end=$((SECONDS + seconds))
   set -- kill_trivet_leader restart_driver hog_cpu stall_server upgrade_trivet
   while ((SECONDS < end)); do
