@@ -141,9 +141,20 @@ move_database() {
   done >/dev/null
 }
 
+# steps_of DATABASE: the milliseconds from the cut until its volume was mounted, its container had started, and it accepted connections.
+steps_of() {
+  local server container
+  read -r server container < <(running "$1_db")
+  {
+    on "$server" logs -t trivet-volume-driver 2>&1 | grep "mounted volume $1_data at" | tail -n 1
+    on "$server" inspect -f '{{.State.StartedAt}}' "$container"
+    on "$server" logs -t "$container" 2>&1 | grep -E 'ready (for|to accept) connections' | tail -n 1
+  } | cut -d' ' -f1 | date -f - +%s%3N | awk -v dark="$dark" '{print $1 - dark}' | paste -sd' '
+}
+
 # cut_database ROLE DATABASE...: cuts the power of the first one's server, after moving it to a leader or a follower of the swarm.
 cut_database() {
-  local role=$1 database leader victim commit lost=()
+  local role=$1 database leader victim commit times lost=()
   leader=$(swarm_leader)
   if [[ $role == leader ]]; then victim=$leader; else victim=$(others "$leader" | paste -sd' '); fi
   # shellcheck disable=SC2086
@@ -161,8 +172,9 @@ cut_database() {
     await_commit "$database" $((dark + 1000)) >/dev/null
     commit=$(commit_after "$database" $((dark + 1000)))
     if [[ " ${lost[*]} " == *" $database "* ]]; then
-      echo "$database $role $((commit - dark))" >>"$work/times"
-      say "$database: the first commit by its name came after $((commit - dark)) ms"
+      times="$(steps_of "$database") $((commit - dark))"
+      echo "$database $role $times" >>"$work/times"
+      say "$database: mounted, started, ready and committed by its name after $times ms"
     fi
   done
   for database in "${@:2}"; do
@@ -173,8 +185,14 @@ cut_database() {
 }
 
 print_times() { # print_times PATTERN
-  grep -E "$1" "$work/times" | cut -d' ' -f3 | sort -n |
-    awk -v what="$1" '{t[NR] = $1} END {if (NR) printf "%s: %d failovers, median %.1f s, worst %.1f s\n", what, NR, (t[int((NR + 1) / 2)] + t[int(NR / 2) + 1]) / 2000, t[NR] / 1000}'
+  local column=2 step
+  printf '%s, %d failovers:' "$1" "$(grep -cE "$1" "$work/times")"
+  for step in mounted started ready committed; do
+    column=$((column + 1))
+    grep -E "$1" "$work/times" | cut -d' ' -f"$column" | sort -n |
+      awk -v step=$step '{t[NR] = $1} END {if (NR) printf " %s %.1f s (worst %.1f);", step, (t[int((NR + 1) / 2)] + t[int(NR / 2) + 1]) / 2000, t[NR] / 1000}'
+  done
+  echo
 }
 
 test_cuts() {
