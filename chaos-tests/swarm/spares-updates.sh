@@ -28,10 +28,9 @@ status_shows_spares() {
   holder=$(holder_of app_app)
   { trivet swarm status || true; } | grep -F "app_app: runs on n$holder; spares are ready on $(others "$holder" | sed 's/^/n/' | paste -sd, | sed 's/,/, /')"
 }
-metrics_show_spares() {
-  log_in "$manager" && curl -sf --cacert "$TRIVET_CACERT" -H "Authorization: $token" "https://$LAB_NET.$manager:2379/metrics" >"$work/metrics" &&
-    grep -F 'trivet_service_spares{service="app_app"} 2' "$work/metrics" &&
-    grep -F "trivet_service_holder{service=\"app_app\",server=\"n$(holder_of app_app)\"} 1" "$work/metrics"
+metrics_show_spares() { # Without --metrics-name-limit, they name no service.
+  curl -sf --cacert "$TRIVET_CACERT" "https://$LAB_NET.$manager:2379/metrics" >"$work/metrics" &&
+    grep -x 'trivet_services_fewest_spares 2' "$work/metrics" && ! grep app_app "$work/metrics"
 }
 
 # None of this may wait for a spare.

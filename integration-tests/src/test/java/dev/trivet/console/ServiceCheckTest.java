@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionGrant;
 import dev.trivet.node.InProcessCluster;
+import dev.trivet.node.NodeOptions;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.internal.services.Cause;
@@ -23,6 +24,10 @@ import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +56,7 @@ final class ServiceCheckTest {
   @BeforeAll
   void start(@TempDir Path directory) throws IOException {
     swarm = new FakeSwarm(directory.resolve("docker.sock"));
-    cluster = new InProcessCluster(directory, 1);
+    cluster = new InProcessCluster(directory, 1, ServiceCheckTest::withNamedMetrics);
     cluster.awaitStart("n1");
     try (TrivetClient anonymous = connect().connect()) {
       ConsoleUser.eventually()
@@ -175,7 +180,7 @@ final class ServiceCheckTest {
   }
 
   @Test
-  void sparesNeedAManagerEachAndAreShownWithTheirHolder() {
+  void sparesNeedAManagerEachAndAreShownWithTheirHolder() throws Exception {
     var _ =
         root.volumes()
             .create(CreateVolumeRequest.newBuilder().setName("spared").setSpares(true).build());
@@ -205,6 +210,11 @@ final class ServiceCheckTest {
         services(root).check(CheckRequest.getDefaultInstance()).getServices(0).getSpares();
     assertThat(spares.getHolder()).isEqualTo("host1");
     assertThat(spares.getReadyList()).containsExactly("host2");
+    assertThat(metrics().lines())
+        .contains(
+            "trivet_services_fewest_spares 1",
+            "trivet_service_spares{service=\"web\"} 1",
+            "trivet_service_holder{server=\"host1\",service=\"web\"} 1");
 
     assertThatThrownBy(
             () ->
@@ -398,6 +408,33 @@ final class ServiceCheckTest {
 
   private static ServicesGrpc.ServicesBlockingStub services(TrivetClient client) {
     return ServicesGrpc.newBlockingStub(client.channel());
+  }
+
+  private String metrics() throws IOException, InterruptedException {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      URI page = URI.create("http://" + cluster.endpoint() + "/metrics");
+      return http.send(HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofString())
+          .body();
+    }
+  }
+
+  private static NodeOptions withNamedMetrics(NodeOptions options) {
+    return new NodeOptions(
+        options.name(),
+        options.data(),
+        options.addresses(),
+        options.bindHost(),
+        options.secret(),
+        options.initial(),
+        options.limits(),
+        options.space(),
+        options.tls(),
+        options.tokens(),
+        100,
+        options.origins(),
+        options.s3(),
+        options.accessKeySecret(),
+        options.keyRetention());
   }
 
   private TrivetClient.Builder connect() {

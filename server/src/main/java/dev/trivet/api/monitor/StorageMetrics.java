@@ -71,10 +71,20 @@ final class StorageMetrics {
     addQuotaRatio(
         page, "volume", all.stream().mapToDouble(v -> ratio(usedBytes(v), v.getQuotaBytes())));
     if (all.stream().anyMatch(VolumeRecord::getSpares)) {
-      SurvivalCheck.of(rows, all, null, System.currentTimeMillis()).getServicesList().stream()
-          .filter(ServiceCheck::hasSpares)
-          .limit(nameLimit)
-          .forEach(service -> addSpares(page, service));
+      List<ServiceCheck> services =
+          SurvivalCheck.of(rows, all, null, System.currentTimeMillis()).getServicesList().stream()
+              .filter(ServiceCheck::hasSpares)
+              .toList();
+      services.stream()
+          .mapToInt(service -> service.getSpares().getReadyCount())
+          .min()
+          .ifPresent(
+              fewest ->
+                  page.gauge(
+                      "trivet_services_fewest_spares",
+                      "The ready spares of the service with spares that has the fewest.",
+                      fewest));
+      services.stream().limit(nameLimit).forEach(service -> addSpares(page, service));
     }
     all.stream()
         .sorted(Comparator.comparingLong(VolumeRecord::getId))
