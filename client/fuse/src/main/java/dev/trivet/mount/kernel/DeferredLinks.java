@@ -60,6 +60,7 @@ public final class DeferredLinks implements AutoCloseable {
     private final Set<Long> waiting = new HashSet<>();
 
     private boolean isOpen;
+    private boolean wasFollowed;
 
     private Link(long id) {
       this.id = id;
@@ -67,6 +68,13 @@ public final class DeferredLinks implements AutoCloseable {
 
     public Path path() {
       return directory.resolve(Long.toString(id));
+    }
+
+    /** Whether any program has had to wait for it. */
+    public boolean wasFollowed() {
+      synchronized (DeferredLinks.this) {
+        return wasFollowed;
+      }
     }
 
     /** Lets present and later callers pass. */
@@ -191,6 +199,7 @@ public final class DeferredLinks implements AutoCloseable {
       respond(unique, 0, ByteBuffer.wrap(TARGET));
     } else if (link.waiting.size() < MAX_WAITING_CALLERS) {
       link.waiting.add(unique);
+      link.wasFollowed = true;
     } else {
       fail(unique, Errno.EAGAIN);
     }

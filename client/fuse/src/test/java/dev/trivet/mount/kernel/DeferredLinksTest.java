@@ -69,7 +69,9 @@ final class DeferredLinksTest {
   @Test
   void aWaitingProgramCanBeKilledAndClosingFailsTheOthers() throws Exception {
     DeferredLinks.Link link = links.add();
+    assertThat(link.wasFollowed()).isFalse();
     Process killed = startReading(link);
+    await().atMost(Duration.ofMinutes(1)).until(link::wasFollowed);
     assertThat(killed.destroyForcibly().waitFor()).isNotZero();
 
     Process waiting = startReading(link);

@@ -107,8 +107,14 @@ final class Replica {
     return wasCancelled;
   }
 
-  synchronized boolean hasCallFor(String volume) {
-    return calls.keySet().stream().anyMatch(call -> call.volume().equals(volume));
+  /**
+   * Whether a Mount of the volume can be for this task. Docker sends none while it waits for a
+   * link.
+   */
+  synchronized boolean expectsMount(String volume) {
+    return state == State.WAITING
+        && calls.keySet().stream().noneMatch(call -> call.volume().equals(volume))
+        && calls.values().stream().noneMatch(DeferredLinks.Link::wasFollowed);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.trivet.plugin.internal.spares;
 
+import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.kernel.DeferredLinks;
@@ -11,8 +12,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,24 +112,27 @@ public final class Spares implements AutoCloseable {
     if (isClosed) {
       throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
     }
-    Set<String> listed = starting.stream().map(Task::id).collect(Collectors.toSet());
-    replicas
-        .entrySet()
-        .removeIf(
-            entry ->
-                entry.getValue().isOver()
-                    && !(entry.getValue().wasCancelled() && listed.contains(entry.getKey())));
+    Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
+    replicas.entrySet().removeIf(entry -> mayForget(entry.getValue(), listed.get(entry.getKey())));
     for (Task task : starting) {
       Replica known = replicas.get(task.id());
       if (known == null) {
         return add(task, volume, mountId);
       }
-      if (!known.hasEnded() && !known.isStarting() && !known.hasCallFor(volume)) {
+      if (known.expectsMount(volume)) {
         return known.mount(volume, mountId, links());
       }
     }
     throw ErrorCode.VOLUME_IN_USE.exception(
         "volume %s has spares, so only one container of its service may use it".formatted(volume));
+  }
+
+  /**
+   * A task that is about to end sends no further Mount, and must not be given that of its
+   * successor.
+   */
+  private static boolean mayForget(Replica replica, @Nullable Task listed) {
+    return replica.isOver() && (listed == null || (listed.isWanted() && !replica.wasCancelled()));
   }
 
   @GuardedBy("this") private Path add(Task task, String volume, String mountId) {
