@@ -10,8 +10,11 @@ import dev.trivet.backup.BackupTransfer;
 import dev.trivet.backup.NotedProgress;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.session.SessionGrant;
+import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.internal.services.ServicesGrpc;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.swarm.docker.Json;
 import java.awt.image.BufferedImage;
@@ -109,11 +112,40 @@ final class ConsoleServicesIT {
     swarm.report(root);
     seesStates("Survives");
 
+    showsSpares();
+
     user.fill("Filter", "shop_db");
     swarm.node(1).at("Spec").put("Role", "worker");
     swarm.report(root);
     user.sees("The swarm has only 2 managers", "docker node promote SERVER");
     user.checksLayout("services-managers");
+  }
+
+  private void showsSpares() throws Exception {
+    var _ =
+        root.volumes()
+            .create(CreateVolumeRequest.newBuilder().setName("wiki_data").setSpares(true).build());
+    Json spec = swarm.deploy("wiki_db", volume("wiki_data", "trivet"));
+    spec.child("Mode", "Replicated").put("Replicas", 3);
+    spec.child("TaskTemplate", "Placement").put("MaxReplicas", 1);
+    swarm.report(root);
+    user.fill("Filter", "wiki");
+    user.sees("No server has its volumes. No spare is ready.");
+
+    var _ =
+        SessionGrant.open(
+            root.channel(),
+            SessionGrant.request("wiki_data", "host1, volume plugin", Duration.ofMinutes(5))
+                .build(),
+            Duration.ofMinutes(1),
+            System::nanoTime);
+    for (int server : List.of(2, 3)) {
+      var _ =
+          ServicesGrpc.newBlockingStub(root.channel())
+              .report(swarm.survey(server).toBuilder().addAwaitedVolumes("wiki_data").build());
+    }
+    user.sees("Runs on host1. Spares are ready on host2, host3.");
+    user.checksLayout("services-spares");
   }
 
   @Test

@@ -160,7 +160,8 @@ final class ServiceCauses {
         add(
             Kind.BIND_MOUNT,
             "it can write to %s on its server".formatted(mount.getSource()),
-            "move the files to a Trivet volume, or mount them read-only" + orMark);
+            "move the files with 'trivet swarm adopt --from-stack STACK FILE', or mount them read-only"
+                + orMark);
       }
     } else if (mount.getSource().isEmpty()) {
       if (isLocalDriver(mount) && !mount.getTarget().equals(UNUSED_VOLUME)) {
@@ -184,8 +185,7 @@ final class ServiceCauses {
     add(
         Kind.LOCAL_VOLUME,
         "its volume %s is on one server's disk, and is empty on any other".formatted(name),
-        "copy it to a new name with 'trivet volume import', and mount that with the driver trivet"
-            + orMark);
+        "move it to Trivet with 'trivet swarm adopt --from-stack STACK FILE'" + orMark);
   }
 
   /** A mount without options may name a volume that was created with another driver, or for NFS. */
