@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * An established TCP connection of any process in this network namespace.
+ * A TCP connection of any process in this network namespace.
  *
  * <p>Source: sock_diag(7), netlink(7) and include/uapi/linux/inet_diag.h.
  */
@@ -31,6 +31,7 @@ public final class TcpConnection {
   private static final int NETLINK_SOCK_DIAG = 4;
   private static final byte IPPROTO_TCP = 6;
   private static final int TCP_ESTABLISHED = 1;
+  private static final int TCP_SYN_SENT = 2;
   private static final int RETRANSMIT_TIMER = 1;
   private static final int ENOENT = 2;
 
@@ -59,12 +60,21 @@ public final class TcpConnection {
     message.get(4, id);
   }
 
-  /** Up to 1,000 of those that have sent their oldest data this often again without a response. */
+  /** Up to 1,000 established ones that have sent their oldest data this often again in vain. */
   public static List<TcpConnection> unanswered(int retransmissions) throws IOException {
+    return list(TCP_ESTABLISHED, retransmissions);
+  }
+
+  /** Up to 1,000 that wait for the first response of their peer. */
+  public static List<TcpConnection> connecting() throws IOException {
+    return list(TCP_SYN_SENT, 0);
+  }
+
+  private static List<TcpConnection> list(int state, int retransmissions) throws IOException {
     List<TcpConnection> found = new ArrayList<>();
     for (byte family : new byte[] {AF_INET, AF_INET6}) {
       exchange(
-          request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, family, new byte[ID_BYTES]),
+          request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, family, 1 << state, new byte[ID_BYTES]),
           message -> {
             int count = message.get(2) == RETRANSMIT_TIMER ? Byte.toUnsignedInt(message.get(3)) : 0;
             if (count >= retransmissions && found.size() < MAX_LISTED) {
@@ -89,10 +99,10 @@ public final class TcpConnection {
    * @throws IOException without CAP_NET_ADMIN, or if the kernel lacks CONFIG_INET_DIAG_DESTROY
    */
   public void abort() throws IOException {
-    exchange(request(SOCK_DESTROY, NLM_F_ACK, family, id), _ -> {});
+    exchange(request(SOCK_DESTROY, NLM_F_ACK, family, 0, id), _ -> {});
   }
 
-  private static byte[] request(short type, int flags, byte family, byte[] id) {
+  private static byte[] request(short type, int flags, byte family, int states, byte[] id) {
     return ByteBuffer.allocate(REQUEST_BYTES)
         .order(ByteOrder.nativeOrder())
         .putInt(0, REQUEST_BYTES)
@@ -100,7 +110,7 @@ public final class TcpConnection {
         .putShort(6, (short) (NLM_F_REQUEST | flags))
         .put(HEADER_BYTES, family)
         .put(HEADER_BYTES + 1, IPPROTO_TCP)
-        .putInt(HEADER_BYTES + 4, 1 << TCP_ESTABLISHED)
+        .putInt(HEADER_BYTES + 4, states)
         .put(HEADER_BYTES + 8, id)
         .array();
   }

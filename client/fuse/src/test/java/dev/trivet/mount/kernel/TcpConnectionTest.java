@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -53,11 +55,36 @@ final class TcpConnectionTest {
     }
   }
 
+  @Test
+  void aConnectionToAFullBacklogIsListedAsConnecting() throws IOException {
+    List<SocketChannel> clients = new ArrayList<>();
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+      for (int i = 0; i < 5; i++) {
+        SocketChannel client = SocketChannel.open();
+        clients.add(client);
+        client.configureBlocking(false);
+        var _ = client.connect(server.getLocalSocketAddress());
+      }
+
+      assertThat(to(server.getLocalSocketAddress(), TcpConnection.connecting()))
+          .hasSizeBetween(1, 4);
+    } finally {
+      for (SocketChannel client : clients) {
+        client.close();
+      }
+    }
+  }
+
   private static List<TcpConnection> connectionsOf(Socket client, int retransmissions)
       throws IOException {
+    return to(client.getRemoteSocketAddress(), TcpConnection.unanswered(retransmissions));
+  }
+
+  private static List<TcpConnection> to(SocketAddress peer, List<TcpConnection> all)
+      throws IOException {
     List<TcpConnection> found = new ArrayList<>();
-    for (TcpConnection connection : TcpConnection.unanswered(retransmissions)) {
-      if (connection.peer().equals(client.getRemoteSocketAddress())) {
+    for (TcpConnection connection : all) {
+      if (connection.peer().equals(peer)) {
         found.add(connection);
       }
     }

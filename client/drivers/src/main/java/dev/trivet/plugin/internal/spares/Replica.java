@@ -52,6 +52,7 @@ final class Replica {
   private final Function<String, VolumeRecord> cluster;
   private final LocalMounts mounts;
   private final ServiceWatch watch;
+  private final ServerProbe probe = new ServerProbe();
   private final TakeoverRule rule;
   private final long beganNanos = System.nanoTime();
 
@@ -77,7 +78,7 @@ final class Replica {
     this.cluster = cluster;
     this.mounts = mounts;
     this.watch = new ServiceWatch(docker, task);
-    this.rule = new TakeoverRule(task.id(), new ServerProbe()::isAlive);
+    this.rule = new TakeoverRule(task.id(), probe::isAlive);
   }
 
   void start() {
@@ -202,6 +203,8 @@ final class Replica {
       }
       if (decision == TakeoverRule.Decision.ASK_SWARM) {
         watch.refresh();
+      } else if (decision == TakeoverRule.Decision.WAIT) {
+        probe.reset();
       }
       Thread.sleep(decision == TakeoverRule.Decision.WAIT ? INTERVAL : CLOSE_INTERVAL);
     }
@@ -302,8 +305,9 @@ final class Replica {
           && view.task(task.id()).filter(found -> !ServiceView.hasStopped(found)).isEmpty()) {
         return;
       }
+      probe.abortGossip();
       watch.refresh();
-      Thread.sleep(INTERVAL);
+      Thread.sleep(CLOSE_INTERVAL);
     }
   }
 }
