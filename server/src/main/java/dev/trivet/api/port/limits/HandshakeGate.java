@@ -29,6 +29,9 @@ public final class HandshakeGate {
   /** For each thread. A longer queue would outlast the timeouts of clients on a slow node. */
   private static final int QUEUED_STEPS = 4;
 
+  /** After a step that took this long, only one may wait. */
+  private static final long SLOW_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   /** While the node is behind, handshakes pause for this multiple of the time that they take. */
   private static final int PAUSE_FACTOR = 3;
 
@@ -49,6 +52,8 @@ public final class HandshakeGate {
   @GuardedBy("this") private final Deque<Step> steps = new ArrayDeque<>();
 
   @GuardedBy("this") private int threads;
+
+  private volatile boolean isSlow;
 
   /** A gate for a port that has nothing to catch up with. */
   public HandshakeGate() {
@@ -81,7 +86,7 @@ public final class HandshakeGate {
   }
 
   private synchronized int room() {
-    return Math.max(0, maxThreads * QUEUED_STEPS - steps.size());
+    return Math.max(0, (isSlow ? 1 : maxThreads * QUEUED_STEPS) - steps.size());
   }
 
   private synchronized void add(Step step) {
@@ -115,6 +120,7 @@ public final class HandshakeGate {
         long began = System.nanoTime();
         step.computation().run();
         long nanos = System.nanoTime() - began;
+        isSlow = nanos > SLOW_STEP_NANOS;
         if (ports.stream().anyMatch(WaitingConnections::hasAny) && isBehind.getAsBoolean()) {
           LockSupport.parkNanos(Math.min(PAUSE_FACTOR * nanos, MAX_PAUSE_NANOS));
         }

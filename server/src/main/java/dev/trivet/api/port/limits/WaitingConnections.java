@@ -3,6 +3,8 @@ package dev.trivet.api.port.limits;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.netty.channel.RecvByteBufAllocator;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +55,18 @@ final class WaitingConnections extends ChannelInboundHandlerAdapter {
     ChannelHandlerContext context = crowded;
     if (context != null) {
       context.executor().execute(() -> admit(context));
+    }
+  }
+
+  /**
+   * Empties the kernel's backlog before it admits any connection. That queue has the oldest first,
+   * and a slow node that took only a few at a time would never get to a client that still waits.
+   */
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    RecvByteBufAllocator reads = context.channel().config().getRecvByteBufAllocator();
+    if (reads instanceof MaxMessagesRecvByteBufAllocator limited) {
+      var _ = limited.maxMessagesPerRead(MAX_WAITING);
     }
   }
 
