@@ -132,7 +132,6 @@ public final class AotTrainingRun {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "@" + flags.resolve("common.args"),
             "@" + flags.resolve("cli.args"),
-            Cli.WITHOUT_SETTINGS,
             "-XX:-UsePerfData",
             "-XX:DumpLoadedClassList=" + list,
             "-cp",
@@ -144,6 +143,7 @@ public final class AotTrainingRun {
   private static void runProcess(List<String> java, Class<?> main, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(java);
+    command.add(Cli.WITHOUT_SETTINGS);
     command.add(main.getName());
     command.addAll(arguments);
     int code = new ProcessBuilder(command).inheritIO().start().waitFor();
