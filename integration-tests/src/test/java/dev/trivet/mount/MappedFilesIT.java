@@ -30,6 +30,15 @@ final class MappedFilesIT extends KernelMounts {
           for page in range(256): ctypes.memset(at + (1 << 20) + page * 8192, ord('x'), 1)
       """;
 
+  /** Stores a byte in each of 32 separate pages of 100 files. */
+  private static final String STORE_IN_MANY =
+      """
+      fds = [os.open(str(number), os.O_CREAT | os.O_RDWR) for number in range(100)]
+      for fd in fds: os.ftruncate(fd, 1 << 18)
+      maps = [mmap.mmap(fd, 0) for fd in fds]
+      for each in maps: each[::8192] = b'x' * 32
+      """;
+
   private static final String COUNT = "print(open('f', 'rb').read().count(b'x'))";
 
   /** A shared volume gets another mount, because a lone one works as an exclusive one does. */
@@ -115,5 +124,26 @@ final class MappedFilesIT extends KernelMounts {
     mounted.mount().close();
 
     assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+  }
+
+  /** The writes of the first files fill the kernel's queue of background requests. */
+  @Test
+  void aMountThatIsStoppedKeepsThoseOfManyFiles() throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    Mounted mounted = mount(volume);
+    var _ = startReady(mounted, STORE_IN_MANY + "print('ready'); input()");
+
+    mounted.mount().close();
+
+    String count = "print(sum(open(name, 'rb').read().count(b'x') for name in os.listdir()))";
+    assertThat(run(mount(volume), count)).isEqualTo("3200");
+  }
+
+  @Test
+  void aSearchForDataFindsThemBehindThoseOfOtherFiles() throws Exception {
+    Mounted mounted = mount(newVolume(false));
+
+    assertThat(run(mounted, STORE_IN_MANY + "print(os.lseek(fds[-1], 0, os.SEEK_DATA))"))
+        .isEqualTo("0");
   }
 }

@@ -13,6 +13,12 @@ final class Handshake {
   private static final long MS_NOSUID = 2;
   private static final long MS_NODEV = 4;
 
+  /**
+   * The largest value. With this many background requests, the kernel skips files in a write-back
+   * that need not wait. In recent kernels, the syncfs(2) of {@link DirtyPages} is only that.
+   */
+  private static final short CONGESTION_THRESHOLD = (short) 0xffff;
+
   private Handshake() {}
 
   static void mount(Descriptor device, Path directory, String source, MountOptions flags)
@@ -63,7 +69,7 @@ final class Handshake {
           .putInt(body.getInt(8))
           .putInt(offered & (InitFlags.WANTED | (handler.keepsLocks() ? InitFlags.LOCKS : 0)))
           .putShort((short) RequestReaders.MAX_REQUESTS)
-          .putShort((short) (RequestReaders.MAX_REQUESTS * 3 / 4))
+          .putShort(CONGESTION_THRESHOLD)
           .putInt(FuseConnection.MAX_TRANSFER_BYTES)
           .putInt(1) // Times have nanoseconds.
           .putShort((short) (FuseConnection.MAX_TRANSFER_BYTES / PAGE_BYTES))
