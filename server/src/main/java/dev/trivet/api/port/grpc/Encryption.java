@@ -18,6 +18,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,21 +34,20 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
   private final SslContext tls;
   private final InternalProtocolNegotiator.ProtocolNegotiator inside;
-  private final Function<Channel, Executor> threads;
+  private final BiFunction<SslContext, Channel, SslHandler> handlers;
 
   public Encryption(
       SslContext tls, InternalProtocolNegotiator.ProtocolNegotiator inside, Executor threads) {
-    this((Channel _) -> threads, tls, inside);
+    this((context, channel) -> context.newHandler(channel.alloc(), threads), tls, inside);
   }
 
-  /** With an executor for each connection. */
   Encryption(
-      Function<Channel, Executor> threads,
+      BiFunction<SslContext, Channel, SslHandler> handlers,
       SslContext tls,
       InternalProtocolNegotiator.ProtocolNegotiator inside) {
     this.tls = tls;
     this.inside = inside;
-    this.threads = threads;
+    this.handlers = handlers;
   }
 
   @Override
@@ -57,7 +57,7 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
-    return new Handshake(tls, inside.newHandler(http2), threads);
+    return new Handshake(inside.newHandler(http2), channel -> handlers.apply(tls, channel));
   }
 
   @Override
@@ -67,20 +67,18 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
   /** First in the pipeline, until the handshake is done; owned by the connection's event loop. */
   private static final class Handshake extends ChannelInboundHandlerAdapter {
-    private final SslContext tls;
     private final ChannelHandler next;
-    private final Function<Channel, Executor> threads;
+    private final Function<Channel, SslHandler> handlers;
     private ProtocolNegotiationEvent ready = InternalProtocolNegotiationEvent.getDefault();
 
-    Handshake(SslContext tls, ChannelHandler next, Function<Channel, Executor> threads) {
-      this.tls = tls;
+    Handshake(ChannelHandler next, Function<Channel, SslHandler> handlers) {
       this.next = next;
-      this.threads = threads;
+      this.handlers = handlers;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      SslHandler handler = tls.newHandler(context.alloc(), threads.apply(context.channel()));
+      SslHandler handler = handlers.apply(context.channel());
       handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
       context.pipeline().addBefore(context.name(), null, handler);
     }

@@ -39,7 +39,7 @@ public final class PortCredentials {
     return InternalNettyServerCredentials.create(
         certificates == null
             ? detector
-            : new Encryption(gate::executorOf, TlsContexts.ofClientPort(certificates), detector));
+            : new Encryption(gate::newHandler, TlsContexts.ofClientPort(certificates), detector));
   }
 
   /** The same for the peer port, which serves gRPC and frames. */

@@ -5,6 +5,8 @@ import dev.trivet.internal.Internal;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -79,8 +81,13 @@ public final class HandshakeGate {
     return port;
   }
 
+  /** The TLS handler for an accepted connection. */
+  public SslHandler newHandler(SslContext tls, Channel channel) {
+    return new GatedSslHandler(tls.newEngine(channel.alloc()), executorOf(channel));
+  }
+
   /** The executor for the delegated tasks of one connection's {@code SslHandler}. */
-  public Executor executorOf(Channel channel) {
+  Executor executorOf(Channel channel) {
     AtomicBoolean hasBegun = new AtomicBoolean();
     return task -> add(new Step(channel, task, !hasBegun.getAndSet(true)));
   }

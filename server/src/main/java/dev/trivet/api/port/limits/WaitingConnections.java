@@ -1,10 +1,13 @@
 package dev.trivet.api.port.limits;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -16,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * have no pipeline yet, so the event loop stays free for Raft.
  *
  * <p>The newest goes first. In the order of arrival, an overloaded node would serve only clients
- * that have given up. One that has waited too long is closed, which is also what a health check
- * waits for. Confined to the listening channel's event loop, except for {@link #hasAny} and {@link
- * #wake}.
+ * that have given up. One is closed if its client has left or it has waited too long, which is also
+ * what a health check waits for. Confined to the listening channel's event loop, except for {@link
+ * #hasAny} and {@link #wake}.
  */
 final class WaitingConnections extends ChannelInboundHandlerAdapter {
   /** At this limit the oldest is closed. */
@@ -30,9 +33,12 @@ final class WaitingConnections extends ChannelInboundHandlerAdapter {
   /** An admitted client may send nothing, and then no handshake ends to make room. */
   private static final long RETRY_MILLIS = 20;
 
+  private static final int TCP_ESTABLISHED = 1;
+
   private record Waiting(Channel channel, long sinceNanos) {}
 
   private final IntSupplier room;
+  private final EpollTcpInfo info = new EpollTcpInfo();
 
   /** Oldest first. */
   private final Deque<Waiting> waiting = new ArrayDeque<>();
@@ -89,8 +95,15 @@ final class WaitingConnections extends ChannelInboundHandlerAdapter {
     while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos() > MAX_WAIT_NANOS) {
       closeOldest();
     }
-    for (int left = room.getAsInt(); left > 0 && !waiting.isEmpty(); left--) {
-      context.fireChannelRead(waiting.removeLast().channel());
+    int left = room.getAsInt();
+    while (left > 0 && !waiting.isEmpty()) {
+      Channel newest = waiting.removeLast().channel();
+      if (hasLeft(newest)) {
+        close(newest);
+      } else {
+        context.fireChannelRead(newest);
+        left--;
+      }
     }
     crowded = waiting.isEmpty() ? null : context;
     if (!waiting.isEmpty() && !isRetryScheduled) {
@@ -105,9 +118,23 @@ final class WaitingConnections extends ChannelInboundHandlerAdapter {
     admit(context);
   }
 
-  /** A channel that has no event loop yet can only be closed this way. */
+  /** Asks the kernel, because a pipeline that could read the end of input costs far more. */
+  private boolean hasLeft(Channel channel) {
+    try {
+      return channel instanceof EpollSocketChannel socket
+          && socket.tcpInfo(info).state() != TCP_ESTABLISHED;
+    } catch (ChannelException _) {
+      return true;
+    }
+  }
+
   private void closeOldest() {
-    waiting.removeFirst().channel().unsafe().closeForcibly();
+    close(waiting.removeFirst().channel());
+  }
+
+  /** A channel that has no event loop yet can only be closed this way. */
+  private static void close(Channel channel) {
+    channel.unsafe().closeForcibly();
   }
 
   @Override

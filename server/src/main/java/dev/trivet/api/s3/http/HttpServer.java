@@ -111,7 +111,7 @@ public final class HttpServer implements AutoCloseable {
 
   private void accept(SocketChannel channel, HandshakeGate gate) {
     if (connections.accept(channel.pipeline().lastContext(), this::newRequest) && tls != null) {
-      channel.pipeline().addFirst(tls.newHandler(channel.alloc(), gate.executorOf(channel)));
+      channel.pipeline().addFirst(gate.newHandler(tls, channel));
     }
   }
 
