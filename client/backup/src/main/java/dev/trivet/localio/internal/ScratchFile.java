@@ -24,6 +24,12 @@ public final class ScratchFile implements AutoCloseable {
   private static final int MAX_TAIL_BYTES =
       Runtime.getRuntime().maxMemory() < (192 << 20) ? 512 << 10 : 2 << 20;
 
+  /**
+   * Divides the tail. Linux sizes the units of its page cache by the write that creates them, and a
+   * small overwrite takes four times as long in a unit of 2 MiB.
+   */
+  private static final int WRITE_BYTES = 64 << 10;
+
   private @Nullable FileChannel file;
   private long fileBytes;
   private byte[] tail = {};
@@ -36,7 +42,9 @@ public final class ScratchFile implements AutoCloseable {
   public void append(byte[] bytes) {
     for (int at = 0; at < bytes.length; ) {
       if (tailBytes == MAX_TAIL_BYTES) {
-        writeFile(fileBytes, ByteBuffer.wrap(tail));
+        for (int start = 0; start < tailBytes; start += WRITE_BYTES) {
+          writeFile(fileBytes + start, ByteBuffer.wrap(tail, start, WRITE_BYTES));
+        }
         fileBytes += tailBytes;
         tailBytes = 0;
       }
