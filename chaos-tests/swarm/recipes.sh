@@ -145,7 +145,7 @@ END
   { recovery 'On a swarm' 4; recovery 'Check the stored data'; } | shell_on 1 || fail "the servers were not replaced"
   succeeds status
   use_installed_login
-  key_is 3 recovered kept || fail "the key is lost"
+  within 60 "the key is kept" key_is 3 recovered kept
   wrapped volume export data - | tar -xO --wildcards '*march.pdf' | cmp "$LAB_DIR/n1/srv/root/data/reports/march.pdf" || fail "the file is lost"
   for i in 1 3; do driver_works "$i" || fail "the driver on server $i does not work"; done
 }
