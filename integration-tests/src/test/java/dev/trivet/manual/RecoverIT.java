@@ -96,11 +96,13 @@ final class RecoverIT {
             "member n1 of cluster " + formerId,
             "last log entry: index ",
             "members to drop: n2, n3",
-            "missing extents: 1\nlost blob photos/lost\ndry run");
+            "missing extents: 1\nlost blob photos/lost\nwarning: without --bump-revision",
+            "are issued again\ndry run");
     String recover = blocks.next();
     assertThat(run(recover, "yes\n").output()).contains("not confirmed");
     assertThat(succeed(recover, " n1\r\n"))
-        .contains("of cluster " + formerId, "n1 is now the only member");
+        .contains("of cluster " + formerId, "n1 is now the only member")
+        .doesNotContain("without --bump-revision");
 
     cluster.startAll();
     await()
