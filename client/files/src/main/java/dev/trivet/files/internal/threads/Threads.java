@@ -1,16 +1,17 @@
 package dev.trivet.files.internal.threads;
 
 import dev.trivet.client.internal.threads.BackgroundThreads;
+import dev.trivet.client.internal.threads.MountThreads;
 import java.util.concurrent.Executor;
 
-/** Starts the threads of a mount. They are platform threads, so each caller bounds their number. */
+/** Starts the threads of a mount. They may be platform threads, so callers bound their number. */
 public final class Threads {
   private static final Executor SHORT_TASKS = pool("volume-task", 2);
 
   private Threads() {}
 
   public static Thread unstarted(String name, Runnable task) {
-    return BackgroundThreads.named(name).unstarted(task);
+    return MountThreads.unstarted(name, task);
   }
 
   public static void start(String name, Runnable task) {

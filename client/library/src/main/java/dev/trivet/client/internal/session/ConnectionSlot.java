@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.SocketMessages;
 import dev.trivet.client.internal.threads.BackgroundThreads;
+import dev.trivet.client.internal.threads.MountThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.time.Duration;
@@ -129,8 +130,8 @@ final class ConnectionSlot {
       return;
     }
     Open previous = open.getAndSet(new Open(endpoint, connection));
-    BackgroundThreads.named("volume-connection")
-        .start(() -> connection.receiveUntilClosed(() -> tick(connection)));
+    Runnable receiver = () -> connection.receiveUntilClosed(() -> tick(connection));
+    MountThreads.unstarted("volume-connection", receiver).start();
     if (previous != null) {
       previous.connection().close();
     }
