@@ -3,6 +3,7 @@ package dev.trivet.files.internal.content;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.session.SessionRetries;
+import dev.trivet.client.internal.threads.MountThreads;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -10,7 +11,6 @@ import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Decision;
 import dev.trivet.files.internal.changes.Orphans;
 import dev.trivet.files.internal.changes.Ownership;
-import dev.trivet.files.internal.threads.Threads;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.InodeSet;
 import dev.trivet.mount.cache.MetadataCache;
@@ -53,7 +53,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   private static final int PARALLEL_UPLOADS = 32;
 
   /** The layers that wait for a thread count against the {@link WriteMemory}. */
-  final Executor uploads = Threads.pool("volume-upload", PARALLEL_UPLOADS);
+  final Executor uploads = MountThreads.pool("volume-upload", PARALLEL_UPLOADS);
 
   private final MetadataCache cache;
   private final Changes changes;

@@ -18,7 +18,7 @@ public final class Threads {
     unstarted(name, task).start();
   }
 
-  /** As {@link BackgroundThreads#pool}. */
+  /** As {@link BackgroundThreads#pool(String, int)}, for a pool that all mounts share. */
   public static Executor pool(String name, int maxThreads) {
     return BackgroundThreads.pool(name, maxThreads);
   }

@@ -7,6 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -65,6 +66,10 @@ public final class BackgroundThreads {
    * The caller bounds the number of tasks, and none of them may wait for another.
    */
   public static Executor pool(String name, int maxThreads) {
+    return pool(named(name).factory(), maxThreads);
+  }
+
+  static Executor pool(ThreadFactory threads, int maxThreads) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             maxThreads,
@@ -72,7 +77,7 @@ public final class BackgroundThreads {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            named(name).factory());
+            threads);
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }

@@ -1,5 +1,6 @@
 package dev.trivet.client.internal.threads;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -27,6 +28,11 @@ public final class MountThreads {
 
   public static Thread unstarted(String name, Runnable task) {
     return PROCESS.create(name, task);
+  }
+
+  /** As {@link BackgroundThreads#pool(String, int)}, for the tasks of one mount. */
+  public static Executor pool(String name, int maxThreads) {
+    return BackgroundThreads.pool(task -> unstarted(name, task), maxThreads);
   }
 
   Thread create(String name, Runnable task) {
