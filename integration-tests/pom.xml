@@ -154,13 +154,13 @@
           </execution>
           <execution>
             <!-- These keep two cores busy by themselves, and a test beside them would time out. -->
+            <!-- Both executions use one summary file. Failsafe appends the second's results, so a file of its own would keep earlier runs' failures. -->
             <id>exclusive</id>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
             <configuration>
-              <summaryFile>${project.build.directory}/failsafe-reports/exclusive-summary.xml</summaryFile>
               <groups>(${trivet.tags}) &amp; exclusive</groups>
               <forkCount>1</forkCount>
             </configuration>
