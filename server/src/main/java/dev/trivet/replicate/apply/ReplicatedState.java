@@ -11,6 +11,7 @@ import dev.trivet.replicate.log.DurableEntries;
 import dev.trivet.replicate.log.DurableVotes;
 import dev.trivet.replicate.log.EntryFormat;
 import dev.trivet.replicate.propose.PendingProposals;
+import dev.trivet.replicate.ratis.CacheEviction;
 import dev.trivet.replicate.ratis.CoveredSegment;
 import dev.trivet.replicate.ratis.DirectorySync;
 import dev.trivet.replicate.ratis.LogDirectory;
@@ -167,6 +168,11 @@ public final class ReplicatedState extends BaseStateMachine {
     isClosing = true;
   }
 
+  @Internal
+  public boolean isClosing() {
+    return isClosing;
+  }
+
   /**
    * Completes the entries that were left unapplied, because Ratis does not shut down while any is
    * pending. Call this once no caller waits for outcomes.
@@ -321,8 +327,13 @@ public final class ReplicatedState extends BaseStateMachine {
     }
   }
 
+  /** Ratis calls this after the last entry is applied, and closes the log next. */
   @Override
   public void close() throws IOException {
+    RaftServer.Division started = division;
+    if (started != null) {
+      CacheEviction.stop(started.getMemberId());
+    }
     snapshots.close();
     super.close();
   }

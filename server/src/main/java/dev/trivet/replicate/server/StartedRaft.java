@@ -10,6 +10,7 @@ import dev.trivet.replicate.apply.ReplicatedState;
 import dev.trivet.replicate.ratis.HardStateFile;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.ratis.RaftSettings;
+import dev.trivet.replicate.ratis.RaftThreads;
 import dev.trivet.replicate.ratis.RatisCheck;
 import dev.trivet.replicate.ratis.ReplayedSegments;
 import dev.trivet.replicate.ratis.TornTail;
@@ -74,6 +75,7 @@ record StartedRaft(
         RaftServer.newBuilder()
             .setServerId(RaftPeers.id(config.self()))
             .setGroup(group)
+            .setThreadGroup(new RaftThreads(config.self().name(), replicated::isClosing))
             .setProperties(RaftSettings.of(config, replicaTimings))
             .setParameters(parameters)
             .setStateMachine(replicated)
