@@ -8,6 +8,7 @@ import com.google.common.collect.Iterables;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.console.ServiceWithSpares;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.MountProcess;
@@ -80,6 +81,9 @@ final class PrometheusIT {
     cluster.succeed("blob", "mb", "photos");
     cluster.succeed("scrub", "start", "--wait");
     recordABackup();
+    try (TrivetClient client = TestClients.connect(cluster.nodes.endpoints())) {
+      ServiceWithSpares.report(client, directory);
+    }
     mounted = cluster.mountWithDriver("data");
   }
 
