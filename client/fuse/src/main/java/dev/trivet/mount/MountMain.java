@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import dev.trivet.internal.CipherWarmUp;
 import dev.trivet.mount.internal.process.MountOrders;
 import dev.trivet.mount.internal.process.ParentLink;
 import dev.trivet.mount.kernel.MountOptions;
@@ -10,6 +11,7 @@ final class MountMain {
   private MountMain() {}
 
   public static void main(String[] arguments) {
+    CipherWarmUp.enable();
     ParentLink.run(
         order ->
             LocalMount.open(

@@ -18,7 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The command for a JVM with this one's runtime and classes. */
 public final class ChildJvm {
-  /** The sizes are those of {@code deploy/jvm/mount.args}, which a library does not have. */
+  private static final String GHASH = "com.sun.crypto.provider.GHASH::update([BII)I";
+  private static final String COUNTER_MODE = "com.sun.crypto.provider.CounterMode::crypt";
+
+  /**
+   * The sizes and compiler commands are those of {@code deploy/jvm/mount.args}, which a library
+   * does not have.
+   */
   private static final List<String> FLAGS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
@@ -29,6 +35,11 @@ public final class ChildJvm {
           "-XX:+ExitOnOutOfMemoryError",
           "-XX:G1PeriodicGCInterval=30000",
           "-XX:MaxHeapFreeRatio=50",
+          "-XX:CompileCommand=quiet",
+          "-XX:CompileCommand=BackgroundCompilation," + GHASH + ",false",
+          "-XX:CompileCommand=BackgroundCompilation," + COUNTER_MODE + ",false",
+          "-XX:CompileCommand=CompileThresholdScaling," + GHASH + ",0.05",
+          "-XX:CompileCommand=CompileThresholdScaling," + COUNTER_MODE + ",0.05",
           "-Dslf4j.provider=" + ChildJvm.class.getPackageName() + ".ChildLog",
           "-Dslf4j.internal.verbosity=WARN",
           // Standard output carries the reports.
