@@ -52,8 +52,11 @@ public final class FeatureLevel {
   /** The commands, fields and rules of version 0.5. */
   @Internal public static final int VERSION_0_5 = 8;
 
+  /** The commands, fields and rules of version 0.6. */
+  @Internal public static final int VERSION_0_6 = 9;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = VERSION_0_5;
+  public static final int HIGHEST = VERSION_0_6;
 
   private FeatureLevel() {}
 
