@@ -37,9 +37,11 @@ final class LauncherCommands {
 
   @Command(
       name = "test",
-      customSynopsis = "trivet test [--quick | --system | --all] [--lint] [MAVEN_ARGUMENT...]",
+      customSynopsis =
+          "trivet test [NAME... | --quick | --system | --all] [--lint] [MAVEN_ARGUMENT...]",
       description = {
         "Build a source checkout and run its tests.",
+        "A NAME is a test class or CLASS#METHOD; only what has changed is compiled for it.",
         "--quick runs only the fast in-process tests. --system runs the slower ones and those",
         "that need other programs. --all runs every test. These three include the static checks,",
         "which --lint adds to the default tier."

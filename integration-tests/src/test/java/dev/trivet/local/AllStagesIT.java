@@ -28,12 +28,13 @@ final class AllStagesIT {
         Files.createDirectory(directory.resolve("checkout")).resolve("trivet"));
     run(
         """
-        mkdir bin chaos-tests
+        mkdir bin chaos-tests deploy
+        touch deploy/delete-stale-classes
         echo 'echo integration AIT BIT; echo lab short-runs' >chaos-tests/stages
         echo 'echo maven >>../started; echo "$@" >../arguments; exit 1' >bin/mvn
         echo 'echo $1 >>../started; echo built >>$IMAGE_ARCHIVE' >chaos-tests/lab
         echo target >.gitignore
-        chmod +x bin/* chaos-tests/*
+        chmod +x bin/* chaos-tests/* deploy/*
         git init -q && git add .
         """
             + COMMIT);
