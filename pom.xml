@@ -207,6 +207,13 @@
       </dependency>
       <dependency>
         <groupId>dev.trivet</groupId>
+        <artifactId>trivet-docker</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
         <artifactId>trivet-mount</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -162,7 +162,8 @@ public final class Daemon implements AutoCloseable {
   }
 
   /** Sends a GET that must succeed, and waits for it no longer than this. */
-  Reply requireWithin(Duration limit, String path) {
+  @Internal
+  public Reply requireWithin(Duration limit, String path) {
     Duration timeout = limit.compareTo(requestTimeout) < 0 ? limit : requestTimeout;
     return check(run(timeout, http -> read(http.send("GET", path, NO_BODY))), "GET", path);
   }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -81,7 +83,7 @@ final class DaemonTest {
   void aLogThatTheBrokerFailsToFetchIsAnErrorDespiteStatus200() throws IOException {
     Daemon daemon = playing(OK + "\r\n\1\0\0\0\0\0\0\2ab\3\0\0\0\0\0\0\5gone\n");
 
-    assertThatThrownBy(() -> new SwarmApi(daemon).log(new Task(Json.object()), 1))
+    assertThatThrownBy(() -> new SwarmApi(daemon).log(PartialResponses.task(Json.object()), 1))
         .hasMessage("gone");
   }
 
