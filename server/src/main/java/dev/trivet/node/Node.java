@@ -21,6 +21,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.server.Replica;
+import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,9 +47,11 @@ public final class Node implements AutoCloseable {
 
   private final Closer closer;
   private final CommandLog log;
+  private final Store store;
   private final Member self;
 
-  private Node(Closer closer, CommandLog log, Member self) {
+  private Node(Closer closer, CommandLog log, Store store, Member self) {
+    this.store = store;
     this.closer = closer;
     this.log = log;
     this.self = self;
@@ -103,7 +106,7 @@ public final class Node implements AutoCloseable {
       }
       NodeContext context =
           closer.add(new NodeContext(folder.path(), identity, options.trust(), runner, onFatal));
-      Node node = new Node(closer, build(context, options, rootPassword, fatal), identity.self());
+      Node node = build(closer, context, options, rootPassword, fatal);
       // On another thread, because closing waits for the duties.
       var _ = crash.thenRunAsync(node::close, Thread.ofPlatform().name("node-end").daemon()::start);
       return node;
@@ -124,7 +127,8 @@ public final class Node implements AutoCloseable {
             options, new Bootstrap(options.trust(), file, known, options.initial(), random));
   }
 
-  private static CommandLog build(
+  private static Node build(
+      Closer closer,
       NodeContext node,
       NodeOptions options,
       @Nullable String rootPassword,
@@ -174,7 +178,7 @@ public final class Node implements AutoCloseable {
         "{} serves at {}",
         node.self().name(),
         node.self().clientAddress());
-    return replica;
+    return new Node(closer, replica, storage.store(), identity.self());
   }
 
   private static ReplicaConfig replicaConfig(
@@ -217,6 +221,10 @@ public final class Node implements AutoCloseable {
     return leader == null || leader.id() == self.id()
         ? ""
         : "follower of %s in term %d".formatted(leader.name(), leadership.term());
+  }
+
+  Store store() {
+    return store;
   }
 
   /** Stops serving, then replicating, then closes the store. */

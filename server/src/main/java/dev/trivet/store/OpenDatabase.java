@@ -8,15 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -91,7 +90,12 @@ final class OpenDatabase implements OpenTables {
   private final List<RocksObject> owned;
   private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
   private final ReadOptions newestOptions;
-  private final Map<Table, QueueHead> heads = QueueHead.ofAllQueues();
+  private final Map<Table, QueueIndex> queues = QueueIndex.ofAllQueues();
+  private final LongAccumulator mostTombstones = new LongAccumulator(Math::max, 0);
+
+  /** Of the scans of {@link #newest} since the last write. */
+  private final TombstoneCounter entryTombstones;
+
   private final Rows newest;
   private final SmallSstCompactor smallSstCompactor;
   private final Reclaimer reclaimer;
@@ -110,14 +114,12 @@ final class OpenDatabase implements OpenTables {
     this.families = families;
     this.owned = owned;
     this.newestOptions = new ReadOptions();
+    this.entryTombstones = new TombstoneCounter(database, mostTombstones);
     this.newest =
-        new RocksRows(
-            database,
-            families,
-            newestOptions,
-            heads,
-            database::getLatestSequenceNumber,
-            this::readFailure);
+        new IndexedRows(
+            new RocksRows(database, families, newestOptions, entryTombstones, this::readFailure),
+            queues,
+            () -> openState(entryTombstones));
     this.smallSstCompactor = new SmallSstCompactor(database, families, this::notJoined);
     this.reclaimer = new Reclaimer(database, families, newest);
   }
@@ -224,18 +226,37 @@ final class OpenDatabase implements OpenTables {
 
   @Override
   public ReadView view(Runnable onClose) {
-    Snapshot snapshot = database.getSnapshot();
-    ReadOptions reading = new ReadOptions().setSnapshot(snapshot);
-    long sequence = snapshot.getSequenceNumber();
+    IndexedRows.State state = openState(new TombstoneCounter(database, mostTombstones));
+    // The cursors borrow the view's state.
     Rows rows =
-        new RocksRows(database, families, reading, heads, () -> sequence, this::readFailure);
+        new IndexedRows(
+            state.view(),
+            queues,
+            () -> new IndexedRows.State(new ReadView(state.view(), () -> {}), state.sequence()));
     return new ReadView(
-        seen(sequence).over(rows),
+        seen(state.sequence()).over(rows),
         () -> {
-          database.releaseSnapshot(snapshot);
-          reading.close();
+          state.view().close();
           onClose.run();
         });
+  }
+
+  private IndexedRows.State openState(TombstoneCounter tombstones) {
+    Snapshot snapshot = database.getSnapshot();
+    ReadOptions reading = new ReadOptions().setSnapshot(snapshot);
+    ReadView view =
+        new ReadView(
+            new RocksRows(database, families, reading, tombstones, this::readFailure),
+            () -> {
+              database.releaseSnapshot(snapshot);
+              reading.close();
+            });
+    return new IndexedRows.State(view, snapshot.getSequenceNumber());
+  }
+
+  @Override
+  public long mostTombstonesVisited() {
+    return mostTombstones.get();
   }
 
   private MetaRowCache seen(long lastWrite) {
@@ -256,14 +277,14 @@ final class OpenDatabase implements OpenTables {
   private final class BatchOfWrites implements Writes {
     private final WriteBatch writes = new WriteBatch();
 
-    /** The lowest key that this batch puts into each queue. */
-    private final Map<QueueHead, byte[]> enqueued = new HashMap<>();
+    /** The keys that this batch puts into each queue. */
+    private final Map<QueueIndex, List<byte[]>> enqueued = new HashMap<>();
 
     @Override
     public void put(Table table, byte[] key, byte[] value) {
-      QueueHead head = heads.get(table);
-      if (head != null) {
-        enqueued.merge(head, key.clone(), BinaryOperator.minBy(Arrays::compareUnsigned));
+      QueueIndex queue = queues.get(table);
+      if (queue != null) {
+        enqueued.computeIfAbsent(queue, _ -> new ArrayList<>()).add(key.clone());
       }
       try {
         writes.put(families.findOrCreate(table), key, value);
@@ -287,13 +308,14 @@ final class OpenDatabase implements OpenTables {
 
     @Override
     public void commit() {
-      enqueued.forEach(QueueHead::beginPut);
+      entryTombstones.reset();
+      enqueued.forEach(QueueIndex::beginPut);
       try {
         database.write(withoutLog, writes);
       } catch (RocksDBException e) {
         throw new StoreException("writing failed", e);
       } finally {
-        enqueued.keySet().forEach(head -> head.endPut(database.getLatestSequenceNumber()));
+        enqueued.keySet().forEach(queue -> queue.endPut(database.getLatestSequenceNumber()));
       }
     }
 

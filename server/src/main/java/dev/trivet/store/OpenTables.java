@@ -51,6 +51,11 @@ interface OpenTables extends AutoCloseable {
     return 0;
   }
 
+  /** See {@link Store#mostTombstonesVisited}. Tables without files have no tombstones. */
+  default long mostTombstonesVisited() {
+    return 0;
+  }
+
   @Override
   void close();
 

@@ -1,9 +1,6 @@
 package dev.trivet.store;
 
 import java.util.Arrays;
-import java.util.Map;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -17,8 +14,7 @@ final class RocksRows implements Rows {
   private final RocksDB database;
   private final ColumnFamilies families;
   private final ReadOptions options;
-  private final Map<Table, QueueHead> heads;
-  private final LongSupplier sequence;
+  private final TombstoneCounter tombstones;
   private final Failure failure;
 
   /** Converts RocksDB's error for a failed read into the exception for the reader. */
@@ -26,21 +22,16 @@ final class RocksRows implements Rows {
     StoreException of(String what, RocksDBException cause);
   }
 
-  /**
-   * @param sequence returns the sequence number of the last write that these options see
-   */
   RocksRows(
       RocksDB database,
       ColumnFamilies families,
       ReadOptions options,
-      Map<Table, QueueHead> heads,
-      LongSupplier sequence,
+      TombstoneCounter tombstones,
       Failure failure) {
     this.database = database;
     this.families = families;
     this.options = options;
-    this.heads = heads;
-    this.sequence = sequence;
+    this.tombstones = tombstones;
     this.failure = failure;
   }
 
@@ -57,26 +48,9 @@ final class RocksRows implements Rows {
   @Override
   public Cursor scan(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
     ColumnFamilyHandle family = families.find(table);
-    if (family == null) {
-      return MergedCursor.EMPTY;
-    }
-    QueueHead queue = heads.get(table);
-    if (queue == null) {
-      return new Walk(family, fromInclusive, toExclusive, false);
-    }
-    // Read before the head, so that the head reflects every put up to this number.
-    long earliest = sequence.getAsLong();
-    byte[] head = queue.at(earliest);
-    if (head == null) {
-      return new Walk(family, fromInclusive, fromInclusive, false);
-    }
-    if (Arrays.compareUnsigned(fromInclusive, head) > 0) {
-      return new Walk(family, fromInclusive, toExclusive, false);
-    }
-    Walk walk = new Walk(family, head, toExclusive, false);
-    long latest = sequence.getAsLong();
-    walk.onFirstStep = first -> queue.raise(first, earliest, latest);
-    return walk;
+    return family == null
+        ? MergedCursor.EMPTY
+        : new Walk(family, fromInclusive, toExclusive, false);
   }
 
   @Override
@@ -97,9 +71,6 @@ final class RocksRows implements Rows {
     private boolean started;
     private byte[] key = new byte[0];
 
-    /** Receives the first key, or the end of the range if it has no rows. */
-    private @Nullable Consumer<byte @Nullable []> onFirstStep;
-
     Walk(ColumnFamilyHandle family, byte[] from, byte @Nullable [] to, boolean backward) {
       byte[] end = backward ? from : to;
       if (end == null) {
@@ -118,16 +89,9 @@ final class RocksRows implements Rows {
 
     @Override
     public boolean next() {
-      boolean hasRow = advance();
-      if (onFirstStep != null) {
-        onFirstStep.accept(hasRow ? key : to);
-        onFirstStep = null;
-      }
-      return hasRow;
-    }
-
-    private boolean advance() {
+      long before = tombstones.beforeStep();
       step();
+      tombstones.afterStep(before);
       if (!iterator.isValid()) {
         try {
           iterator.status();

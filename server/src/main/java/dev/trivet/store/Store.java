@@ -246,6 +246,15 @@ public final class Store implements AutoCloseable {
     }
   }
 
+  /**
+   * The most deleted rows that the scans of one log entry or one view have stepped over. It is 0
+   * unless assertions are enabled.
+   */
+  @Internal
+  public long mostTombstonesVisited() {
+    return open.mostTombstonesVisited();
+  }
+
   /** An estimate of what a range of rows takes in table files. No row is read. */
   public long fileBytes(Table table, byte[] from, byte[] toExclusive) {
     views.acquire();

@@ -9,6 +9,7 @@ import dev.trivet.Ports;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
+import dev.trivet.store.Store;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -105,6 +106,10 @@ public final class InProcessCluster implements AutoCloseable {
   public void awaitStart(String name) {
     Node node = Futures.getUnchecked(requireNonNull(nodes.get(name)));
     await().atMost(Duration.ofMinutes(2)).until(() -> !node.role().isEmpty());
+  }
+
+  public Store store(String name) {
+    return Futures.getUnchecked(requireNonNull(nodes.get(name))).store();
   }
 
   Channel channel(String name) {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +67,66 @@ final class TombstonesTest {
     assertThat(visited(poll)).isZero();
     write(queue, ROWS, true);
     assertThat(visited(poll)).isZero();
+  }
+
+  @Test
+  void aRowAmongTombstonesIsFoundWithoutVisitingThem() throws RocksDBException {
+    putAndDelete(Table.SWEEP);
+    assertThat(keys(tables.newest().scan(Table.SWEEP, new byte[0], null))).isEmpty();
+    write(Table.SWEEP, 7, true);
+
+    try (ReadView older = tables.view(() -> {})) {
+      write(Table.SWEEP, 7, false);
+      write(Table.SWEEP, 9, true);
+      Runnable scans =
+          () -> {
+            assertThat(keys(tables.newest().scan(Table.SWEEP, key(1), null))).containsExactly(9);
+            assertThat(keys(tables.newest().scan(Table.SWEEP, key(10), key(ROWS)))).isEmpty();
+            assertThat(keys(older.scan(Table.SWEEP, key(1), null))).containsExactly(7);
+          };
+
+      assertThat(visited(scans)).isZero();
+    }
+  }
+
+  @Test
+  void aCursorOfAQueueDoesNotSeeLaterWrites() {
+    assertThat(keys(tables.newest().scan(Table.SWEEP, new byte[0], null))).isEmpty();
+    write(Table.SWEEP, 1, true);
+    Cursor before = tables.newest().scan(Table.SWEEP, new byte[0], null);
+
+    write(Table.SWEEP, 1, false);
+    write(Table.SWEEP, 2, true);
+
+    assertThat(keys(tables.newest().scan(Table.SWEEP, new byte[0], null))).containsExactly(2);
+    assertThat(keys(before)).containsExactly(1);
+  }
+
+  @Test
+  void aQueueThatOutgrowsItsIndexReturnsExactlyTheRowsOfEachView() {
+    Random random = new Random(1);
+    NavigableSet<Integer> model = new TreeSet<>();
+    Map<ReadView, List<Integer>> views = new LinkedHashMap<>();
+    for (int round = 0; round < 40; round++) {
+      // The queue grows for ten rounds, and then shrinks to nothing.
+      for (int step = 0; step < QueueIndex.MAX_GONE; step++) {
+        int row = random.nextInt(4 * QueueIndex.MAX_KEYS);
+        if (round % 20 < 10) {
+          model.add(row);
+          write(Table.SWEEP, row, true);
+        } else if (!model.isEmpty()) {
+          int deleted = Objects.requireNonNullElse(model.ceiling(row), model.first());
+          model.remove(deleted);
+          write(Table.SWEEP, deleted, false);
+        }
+      }
+      views.put(tables.view(() -> {}), List.copyOf(model));
+
+      views.forEach(
+          (view, rows) ->
+              assertThat(keys(view.scan(Table.SWEEP, new byte[0], null))).isEqualTo(rows));
+    }
+    views.keySet().forEach(ReadView::close);
   }
 
   @ParameterizedTest
