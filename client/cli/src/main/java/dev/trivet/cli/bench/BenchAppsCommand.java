@@ -41,7 +41,7 @@ final class BenchAppsCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "ROW",
       description =
-          "Only these of wiki-view, wiki-first-visit, wiki-edit, wiki-mixed, git-push, wordpress-page, wordpress-upload and wordpress-plugin; or all of wiki or wordpress.")
+          "Only these of wiki-idle-view, wiki-idle-edit, wiki-view, wiki-first-visit, wiki-edit, wiki-mixed, git-push, wordpress-page, wordpress-upload and wordpress-plugin; or all of wiki or wordpress.")
   private List<String> rows = List.of();
 
   @Option(

@@ -65,11 +65,13 @@ final class AppBenchIT {
           rows.put(row.getRow(), row);
         });
 
-    assertThat(rows).hasSize(8);
-    AppBenchRow intact = requireNonNull(rows.get("wiki-view"));
+    assertThat(rows).hasSize(10);
+    AppBenchRow intact = requireNonNull(rows.get("wiki-idle-view"));
     assertThat(intact.getWrongResponses()).isZero();
     assertThat(intact.getValue()).isPositive();
     Map.of(
+            "wiki-idle-edit", "This is revision",
+            "wiki-view", "This is revision 0 of page",
             "wiki-first-visit", "This is revision 0 of page",
             "wiki-edit", "This is revision",
             "wiki-mixed", "This is revision",

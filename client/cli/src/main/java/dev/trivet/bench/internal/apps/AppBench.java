@@ -1,5 +1,6 @@
 package dev.trivet.bench.internal.apps;
 
+import com.google.common.collect.Comparators;
 import com.google.common.io.Closer;
 import dev.trivet.bench.internal.Rate;
 import dev.trivet.bench.internal.Stopwatch;
@@ -31,6 +32,9 @@ import org.HdrHistogram.Histogram;
  * end the run, so that file systems with weaker guarantees can be compared.
  */
 public final class AppBench {
+  /** Longer than the second for which file systems usually let the kernel cache a name. */
+  private static final Duration READING_TIME = Duration.ofMillis(1500);
+
   private AppBench() {}
 
   /**
@@ -128,6 +132,9 @@ public final class AppBench {
     AtomicReference<String> firstProblem = new AtomicReference<>("");
     Stopwatch.Step operation =
         (client, _) -> {
+          if (row.isIdle()) {
+            pause(Comparators.min(READING_TIME, duration));
+          }
           long began = System.nanoTime();
           try {
             application.operate(row, client);
@@ -144,15 +151,25 @@ public final class AppBench {
     CostMeter.Reading start = meter.start();
     Rate rate = new Stopwatch(List.of()).during(duration, row.isSerial() ? 1 : clients, operation);
     long operations = micros.getTotalCount();
+    double perSecond = row.isIdle() ? 1e6 / micros.getValueAtPercentile(50) : rate.perSecond();
     return meter
         .since(start, operations)
         .setRow(row.label())
         .setUnit(row.unit())
-        .setValue(rate.perSecond() * (operations - wrong.get()) / operations)
+        .setValue(perSecond * (operations - wrong.get()) / operations)
         .setP50Ms(micros.getValueAtPercentile(50) / 1000.0)
         .setP99Ms(micros.getValueAtPercentile(99) / 1000.0)
         .setWrongResponses(wrong.get())
         .setFirstProblem(firstProblem.get())
         .build();
+  }
+
+  private static void pause(Duration time) throws InterruptedIOException {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
   }
 }

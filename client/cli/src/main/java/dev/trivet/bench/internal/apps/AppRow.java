@@ -7,6 +7,8 @@ import java.util.stream.Stream;
 
 /** The workloads, in the order in which they run. */
 enum AppRow {
+  WIKI_IDLE_VIEW(Program.WIKI, "views/s"),
+  WIKI_IDLE_EDIT(Program.WIKI, "edits/s"),
   WIKI_VIEW(Program.WIKI, "views/s"),
   WIKI_FIRST_VISIT(Program.WIKI, "views/s"),
   WIKI_EDIT(Program.WIKI, "edits/s"),
@@ -68,8 +70,13 @@ enum AppRow {
     return unit;
   }
 
+  /** Whether one visitor runs it, who reads each page before asking for the next. */
+  boolean isIdle() {
+    return this == WIKI_IDLE_VIEW || this == WIKI_IDLE_EDIT;
+  }
+
   /** Whether one client runs it. Neither a branch nor a plugin takes two updates at a time. */
   boolean isSerial() {
-    return this == GIT_PUSH || this == WORDPRESS_PLUGIN;
+    return isIdle() || this == GIT_PUSH || this == WORDPRESS_PLUGIN;
   }
 }

@@ -108,7 +108,7 @@ final class Wiki implements Application {
     Visitor visitor = visitors.get(client);
     boolean isMixed = row == AppRow.WIKI_MIXED;
     int percentile = visitor.nextPercentile();
-    if (row == AppRow.WIKI_EDIT || (isMixed && percentile < 5)) {
+    if (row == AppRow.WIKI_EDIT || row == AppRow.WIKI_IDLE_EDIT || (isMixed && percentile < 5)) {
       visitor.edit();
       return;
     }
