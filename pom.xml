@@ -53,6 +53,7 @@
     <prometheus.version>1.8.0</prometheus.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <zstd-jni.version>1.5.7-9</zstd-jni.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
     <xz.version>1.12</xz.version>
     <sshd.version>2.20.1</sshd.version>
     <!-- The web console's libraries, as WebJars. -->
@@ -344,6 +345,11 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
       </dependency>
       <dependency>
         <groupId>org.tukaani</groupId>

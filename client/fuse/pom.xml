@@ -18,6 +18,11 @@
       <artifactId>trivet-files</artifactId>
     </dependency>
     <dependency>
+      <!-- Loaded only in Trivet's own processes, such as the child of a VolumeMount. -->
+      <groupId>org.conscrypt</groupId>
+      <artifactId>conscrypt-openjdk-uber</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
     </dependency>

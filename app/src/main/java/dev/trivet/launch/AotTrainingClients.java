@@ -11,7 +11,7 @@ import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.CipherWarmUp;
+import dev.trivet.internal.jvm.NativeCrypto;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.etcd.RangeRequest;
@@ -58,7 +58,7 @@ public final class AotTrainingClients {
     int code = 1;
     try {
       Main.traceNoBuffers();
-      CipherWarmUp.enable();
+      NativeCrypto.install();
       run(List.of(arguments));
       code = 0;
     } catch (Exception e) {

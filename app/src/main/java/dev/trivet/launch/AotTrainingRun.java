@@ -1,7 +1,7 @@
 package dev.trivet.launch;
 
 import dev.trivet.cli.Cli;
-import dev.trivet.internal.CipherWarmUp;
+import dev.trivet.internal.jvm.NativeCrypto;
 import dev.trivet.local.FreePorts;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.node.Node;
@@ -58,7 +58,7 @@ public final class AotTrainingRun {
   public static void main(String[] arguments) throws Exception {
     Main.traceNoBuffers();
     LogProvider.choose();
-    CipherWarmUp.enable();
+    NativeCrypto.install();
     // Also links the command line classes that a node uses to read its settings.
     var _ = Cli.execute(Main.serveAlone(), new String[] {"serve", "--print-config"}, Main::all);
     int code = 1;

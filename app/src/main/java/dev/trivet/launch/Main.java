@@ -3,7 +3,7 @@ package dev.trivet.launch;
 import dev.trivet.cli.Cli;
 import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.demo.DemoCommand;
-import dev.trivet.internal.CipherWarmUp;
+import dev.trivet.internal.jvm.NativeCrypto;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.store.NativeLibrary;
 import java.util.ArrayList;
@@ -20,14 +20,13 @@ public final class Main {
     skipOptionalLookups();
     boolean isServe = Cli.isServe(arguments);
     boolean isMount = Set.of("mount", "volume-plugin", "csi").contains(Cli.commandName(arguments));
-    if (isServe || isMount) {
-      CipherWarmUp.enable();
-    }
     if (isServe) {
       shareBuffers();
       NativeLibrary.loadAhead();
+      NativeCrypto.install();
       LogProvider.choose();
     } else if (isMount) {
+      NativeCrypto.install();
       CompilerPriority.lower();
       Thread.setDefaultUncaughtExceptionHandler(Main::exitIfOutOfMemory);
     }

@@ -1,6 +1,7 @@
 package dev.trivet.local;
 
 import dev.trivet.internal.CheckedJvms;
+import dev.trivet.internal.jvm.QuickCompiler;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,6 +90,7 @@ public final class LocalCluster implements AutoCloseable {
     Path arguments = argumentFiles();
     java.add("@" + arguments.resolve("common.args"));
     java.add("@" + arguments.resolve("node.args"));
+    java.addAll(QuickCompiler.flags());
     String cache = System.getProperty("trivet.cache", "");
     if (!cache.isEmpty()) {
       java.add("-XX:AOTCache=" + cache);

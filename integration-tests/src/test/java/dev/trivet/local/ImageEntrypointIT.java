@@ -43,6 +43,19 @@ final class ImageEntrypointIT {
   }
 
   @Test
+  void oneSettingChoosesTheCompiler() throws Exception {
+    String print = "-XX:+PrintCommandLineFlags --dry-run";
+
+    assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=quick"), print, "serve"))
+        .contains("-XX:TieredStopAtLevel=1");
+    assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=optimizing"), print, "volume-plugin"))
+        .contains("-XX:+UseG1GC")
+        .doesNotContain("TieredStopAtLevel");
+    assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=fast"), print, "serve"))
+        .contains("must be auto, quick or optimizing, not 'fast'");
+  }
+
+  @Test
   void theKeyHistoryOfAStackBecomesTheNodesRetention() throws Exception {
     assertThat(run(List.of("env", "TRIVET_STACK_KEY_HISTORY=24h"), "", "serve", "--print-config"))
         .contains("serve.auto-compaction-retention = 24h");

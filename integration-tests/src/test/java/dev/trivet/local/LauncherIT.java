@@ -90,7 +90,10 @@ final class LauncherIT {
         Map.of("TRIVET_JVM_OPTIONS", "-XX:+PrintFlagsFinal -Xmx128m -XX:+UseSerialGC");
 
     assertThat(run(print, script.formatted("get"))).containsPattern("TieredStopAtLevel += 1");
-    assertThat(run(print, script.formatted("mount"))).containsPattern("TieredStopAtLevel += 4");
+    assertThat(run(print, "TRIVET_JVM_COMPILER=optimizing " + script.formatted("mount")))
+        .containsPattern("TieredStopAtLevel += 4");
+    assertThat(run(print, "taskset -c 0 " + script.formatted("mount")))
+        .containsPattern("TieredStopAtLevel += 1");
     assertThat(run(print, script.formatted("serve"))).containsPattern("UseG1GC += true");
     assertThat(run(override, script.formatted("serve")))
         .containsPattern("UseG1GC += false")

@@ -32,6 +32,7 @@ public final class Settings implements IDefaultValueProvider {
   private static final Set<String> OTHERS =
       Set.of(
           "TRIVET_CONFIG",
+          "TRIVET_JVM_COMPILER",
           "TRIVET_JVM_OPTIONS",
           "TRIVET_LIB",
           "TRIVET_INITIAL",

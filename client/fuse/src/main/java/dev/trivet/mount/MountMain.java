@@ -1,6 +1,6 @@
 package dev.trivet.mount;
 
-import dev.trivet.internal.CipherWarmUp;
+import dev.trivet.internal.jvm.NativeCrypto;
 import dev.trivet.mount.internal.process.MountOrders;
 import dev.trivet.mount.internal.process.ParentLink;
 import dev.trivet.mount.kernel.MountOptions;
@@ -11,7 +11,7 @@ final class MountMain {
   private MountMain() {}
 
   public static void main(String[] arguments) {
-    CipherWarmUp.enable();
+    NativeCrypto.install();
     ParentLink.run(
         order ->
             LocalMount.open(

@@ -25,7 +25,6 @@ import dev.trivet.client.internal.tls.ReloadingContext;
 import dev.trivet.client.internal.webhooks.WebhookCalls;
 import dev.trivet.client.scrub.Scrubs;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.CipherWarmUp;
 import dev.trivet.locks.Election;
 import dev.trivet.locks.Lock;
 import dev.trivet.proto.etcd.AuthGrpc;
@@ -298,9 +297,6 @@ public final class TrivetClient implements AutoCloseable {
               .keepAliveTimeout(KEEPALIVE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
               .keepAliveWithoutCalls(true)
               .maxInboundMessageSize(LARGEST_REPLY_BYTES);
-      if (usesTls()) {
-        CipherWarmUp.start();
-      }
       SslContext tls =
           reloadsCertificates && usesTls()
               ? new ReloadingContext(certificates, certificateFiles)

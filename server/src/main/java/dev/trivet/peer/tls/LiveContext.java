@@ -1,6 +1,5 @@
 package dev.trivet.peer.tls;
 
-import dev.trivet.internal.CipherWarmUp;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.SslContext;
@@ -22,7 +21,6 @@ final class LiveContext extends SslContext {
   private record Made(long generation, SslContext context) {}
 
   LiveContext(Certificates certificates, Supplier<SslContext> contexts) {
-    CipherWarmUp.start();
     this.certificates = certificates;
     this.contexts = contexts;
     this.made = new Made(certificates.current().number(), contexts.get());

@@ -4,6 +4,7 @@ import com.google.common.base.Splitter;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.CheckedJvms;
+import dev.trivet.internal.jvm.QuickCompiler;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -18,13 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The command for a JVM with this one's runtime and classes. */
 public final class ChildJvm {
-  private static final String GHASH = "com.sun.crypto.provider.GHASH::update([BII)I";
-  private static final String COUNTER_MODE = "com.sun.crypto.provider.CounterMode::crypt";
-
-  /**
-   * The sizes and compiler commands are those of {@code deploy/jvm/mount.args}, which a library
-   * does not have.
-   */
+  /** The sizes are those of {@code deploy/jvm/mount.args}, which a library does not have. */
   private static final List<String> FLAGS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
@@ -35,11 +30,6 @@ public final class ChildJvm {
           "-XX:+ExitOnOutOfMemoryError",
           "-XX:G1PeriodicGCInterval=30000",
           "-XX:MaxHeapFreeRatio=50",
-          "-XX:CompileCommand=quiet",
-          "-XX:CompileCommand=BackgroundCompilation," + GHASH + ",false",
-          "-XX:CompileCommand=BackgroundCompilation," + COUNTER_MODE + ",false",
-          "-XX:CompileCommand=CompileThresholdScaling," + GHASH + ",0.05",
-          "-XX:CompileCommand=CompileThresholdScaling," + COUNTER_MODE + ",0.05",
           "-Dslf4j.provider=" + ChildJvm.class.getPackageName() + ".ChildLog",
           "-Dslf4j.internal.verbosity=WARN",
           // Standard output carries the reports.
@@ -92,6 +82,7 @@ public final class ChildJvm {
   private static ProcessBuilder running(Path java, List<String> classPath, Class<?> main) {
     List<String> command = new ArrayList<>(List.of(java.toString()));
     command.addAll(FLAGS);
+    command.addAll(QuickCompiler.flags());
     command.addAll(CheckedJvms.inheritedFlags());
     command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
     String overrides = System.getenv().getOrDefault("TRIVET_JVM_OPTIONS", "");

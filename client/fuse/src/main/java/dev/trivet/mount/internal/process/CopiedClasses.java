@@ -47,6 +47,7 @@ final class CopiedClasses {
           "io/netty/",
           "io/perfmark/",
           "io/prometheus/metrics/",
+          "org/conscrypt/",
           "org/slf4j/",
           "META-INF/native/libnetty");
 
