@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queue of uncommitted changes, and the callers that wait for it.
  *
- * <p>Entries are numbered from 1. They are sent when the oldest has waited for the linger time,
+ * <p>Entries are numbered from 1. They are sent when the oldest has waited for some linger times,
  * when they fill a command, or at once if a caller waits for a commit. While a {@link
  * JournalReplicator} serves the fsyncs, commands are only checkpoints, and are sent less often.
  *
@@ -57,6 +57,12 @@ public final class Journal implements AutoCloseable {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /**
+   * Changes that hold little memory wait this many linger times, which leaves the commit 10 of the
+   * promised 50 ms.
+   */
+  private static final int ORDINARY_LINGERS = 4;
+
   /** Changes of delegated inodes wait this many linger times. A recall sends them at once. */
   private static final int DELEGATED_LINGERS = 20;
 
@@ -69,21 +75,28 @@ public final class Journal implements AutoCloseable {
   private final Condition hasRoom = lock.newCondition();
 
   /** All uncommitted entries; {@code unsent} is the suffix that the sender has not taken. */
-  @GuardedBy("lock") private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
+  @GuardedBy("lock")
+  private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
 
-  @GuardedBy("lock") private final Deque<JournalEntry> unsent = new ArrayDeque<>();
+  @GuardedBy("lock")
+  private final Deque<JournalEntry> unsent = new ArrayDeque<>();
 
-  @GuardedBy("lock") private final Queue<Waiter> waiters =
+  @GuardedBy("lock")
+  private final Queue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
 
-  @GuardedBy("lock") private final Budget.Share share = ENTRIES.share();
+  @GuardedBy("lock")
+  private final Budget.Share share = ENTRIES.share();
 
-  @GuardedBy("lock") private long smallBytes;
+  @GuardedBy("lock")
+  private long smallBytes;
 
-  @GuardedBy("lock") private long unsentSmallBytes;
+  @GuardedBy("lock")
+  private long unsentSmallBytes;
 
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
-  @GuardedBy("lock") private long promptSequence;
+  @GuardedBy("lock")
+  private long promptSequence;
 
   /** Set when the journal is started. */
   private volatile @Nullable CommandWindow window;
@@ -92,12 +105,15 @@ public final class Journal implements AutoCloseable {
   private volatile long committedSequence;
 
   /** Entries up to this one are sent without delay. */
-  @GuardedBy("lock") private long urgentSequence;
+  @GuardedBy("lock")
+  private long urgentSequence;
 
   /** Why the journal is stalled or has failed. */
-  @GuardedBy("lock") private @Nullable TrivetException error;
+  @GuardedBy("lock")
+  private @Nullable TrivetException error;
 
-  @GuardedBy("lock") private boolean isClosed;
+  @GuardedBy("lock")
+  private boolean isClosed;
 
   private Journal(Duration linger, @Nullable HolderNetwork holders) {
     this.replicator = holders == null ? null : new JournalReplicator(holders, this::entriesAfter);
@@ -173,7 +189,8 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock") private long add(JournalEntry entry) {
+  @GuardedBy("lock")
+  private long add(JournalEntry entry) {
     entry.sequence = lastSequence + 1;
     entry.appendedNanos = System.nanoTime();
     lastSequence = entry.sequence;
@@ -271,7 +288,8 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock") private void hurry(long sequence) {
+  @GuardedBy("lock")
+  private void hurry(long sequence) {
     urgentSequence = Math.max(urgentSequence, sequence);
     hasWork.signal();
   }
@@ -296,11 +314,13 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock") private boolean isFull() {
+  @GuardedBy("lock")
+  private boolean isFull() {
     return uncommitted.size() >= MAX_ENTRIES || smallBytes >= MAX_SMALL_BYTES || !share.hasRoom(1);
   }
 
-  @GuardedBy("lock") private void requireNoError() {
+  @GuardedBy("lock")
+  private void requireNoError() {
     if (error != null) {
       throw error;
     }
@@ -359,33 +379,38 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock") private List<JournalEntry> nextBatch() {
+  @GuardedBy("lock")
+  private List<JournalEntry> nextBatch() {
     List<JournalEntry> batch = Batches.removeFirst(unsent);
     unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
     return batch;
   }
 
-  @GuardedBy("lock") private boolean isDue() {
+  @GuardedBy("lock")
+  private boolean isDue() {
     return !unsent.isEmpty()
         && (unsent.getFirst().sequence <= urgentSequence
             || isWorthSending()
             || lingerLeftNanos() <= 0);
   }
 
-  @GuardedBy("lock") private boolean isWorthSending() {
+  @GuardedBy("lock")
+  private boolean isWorthSending() {
     return unsent.size() >= Batches.MAX_OPERATIONS
         || unsentSmallBytes >= Batches.MAX_SHARED_BYTES
         || isFull();
   }
 
-  @GuardedBy("lock") private long lingerLeftNanos() {
+  @GuardedBy("lock")
+  private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
     if (promptSequence >= unsent.getFirst().sequence) {
       return lingerNanos - age;
     }
     if (!isReplicating()) {
-      return (unsent.getFirst().isDelegated() ? DELEGATED_LINGERS : 1) * lingerNanos - age;
+      int lingers = unsent.getFirst().isDelegated() ? DELEGATED_LINGERS : ORDINARY_LINGERS;
+      return lingers * lingerNanos - age;
     }
     return Math.max(
         lingerNanos - age,
