@@ -286,8 +286,13 @@ final class LocalMount implements ServedMount {
     fileSystem.fetchMappedPages(SessionRetries.PATIENCE);
     writeBack();
     // Does not wait for programs that use the mount. Later writes are stored once it has ended.
-    connection.close();
+    disconnect();
     awaitFinished();
+  }
+
+  private void disconnect() {
+    fileSystem.expireRoot();
+    connection.close();
   }
 
   /** Stops serving, but neither unmounts nor releases the volume. Everything must be committed. */
@@ -308,10 +313,11 @@ final class LocalMount implements ServedMount {
   private void finish() {
     try {
       while (!connection.awaitUnmounted(CHECK_INTERVAL)) {
+        fileSystem.checkSession();
         periodicTask.run();
         if (record.isEndRequested()) {
           session.beginClosing();
-          connection.close();
+          disconnect();
         }
       }
       if (connection.isStuck()) {

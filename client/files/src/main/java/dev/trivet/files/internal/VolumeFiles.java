@@ -119,6 +119,20 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     return SessionOutcome.of(state);
   }
 
+  /**
+   * Whether only a further call can change attributes that a call has returned. A commit corrects
+   * the number of blocks, and a failed write-back the size.
+   */
+  public boolean isFinal(Attributes returned) {
+    if (!Modes.isRegular(returned)) {
+      return true;
+    }
+    synchronized (cache) {
+      OpenFile file = files.find(returned.getInode());
+      return (file == null || file.isClean()) && cache.hasAttributes(returned);
+    }
+  }
+
   /** As {@link MetadataCache#lookUpCached}. */
   public @Nullable Attributes lookUpCached(long parent, ByteString name) {
     return cache.lookUpCached(parent, name);

@@ -252,6 +252,13 @@ public final class MetadataCache {
     return inode == null || inode.keptUntil() <= committedSequence.getAsLong();
   }
 
+  /** Whether an inode is cached, and programs see it with exactly these attributes. */
+  @Internal
+  public synchronized boolean hasAttributes(Attributes attributes) {
+    Inode inode = entries.peek(attributes.getInode());
+    return inode != null && inode.visibleAttributes().equals(attributes);
+  }
+
   /** Whether a name is cached and refers to an inode. */
   public synchronized boolean hasName(long parent, ByteString name, long number) {
     Inode directory = entries.peek(parent);

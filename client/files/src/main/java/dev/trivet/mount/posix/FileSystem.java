@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * directory has one change at a time, and so has a file's size.
  */
 public interface FileSystem {
-  /** The longest time for which the kernel may cache a name or attributes. */
+  /** The longest time for which the kernel may cache a name or attributes of a shared volume. */
   int CACHE_SECONDS = 1;
 
   /** What statfs shows. */

@@ -16,6 +16,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 public final class KernelChannel implements KernelCache {
   private static final int HEADER_BYTES = 16;
   private static final int FUSE_NOTIFY_INVAL_INODE = 2;
+  private static final int FUSE_NOTIFY_INVAL_ENTRY = 3;
+
+  /** Leaves mounts below the name in place. Ignored before Linux 6.2. */
+  private static final int FUSE_EXPIRE_ONLY = 1;
 
   private final Path directory;
   private final int descriptor;
@@ -64,6 +68,18 @@ public final class KernelChannel implements KernelCache {
   @Internal
   public void dropListing(long directory) {
     var _ = invalidate(directory, 0);
+  }
+
+  /**
+   * Makes the kernel look a name up again. Waits uninterruptibly for the directory's lock, so it
+   * must not be called for a request that is being handled.
+   */
+  @Internal
+  public void expireName(long parent, byte[] name) {
+    // fuse_notify_inval_entry_out, and the name with a NUL.
+    ByteBuffer body = ByteBuffer.allocate(16 + name.length + 1).order(ByteOrder.nativeOrder());
+    body.putLong(parent).putInt(name.length).putInt(FUSE_EXPIRE_ONLY).put(name).put((byte) 0);
+    var _ = send(FUSE_NOTIFY_INVAL_ENTRY, 0, body.flip());
   }
 
   /**

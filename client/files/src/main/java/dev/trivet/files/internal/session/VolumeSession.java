@@ -33,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  * The session of a mount: it waits through outages, and reads and uploads on a {@link DataPath}.
  */
 public final class VolumeSession extends ClientSession {
-  /** How much earlier the session expires here than on the cluster: the kernel's cache time. */
+  /**
+   * How much earlier the session expires here than on the cluster, for the kernel's caches to end.
+   */
   public static final Duration MARGIN = Duration.ofSeconds(FileSystem.CACHE_SECONDS);
 
   /**

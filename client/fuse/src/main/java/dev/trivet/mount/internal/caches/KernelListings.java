@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  *       sends no request. If the change overtakes a response, the last response drops it.
  * </ul>
  *
+ * <p>On an exclusive volume, the kernel makes every change itself. So each small directory gets a
+ * caching handle, an open drops nothing, and the listing outlives what is remembered of it here.
+ *
  * <p>Dropping waits while the handle copies names to its program, which a page fault can prolong.
  * So it needs another thread unless the handle is closed or waits for a response. Thread-safe.
  */
@@ -68,19 +71,25 @@ public final class KernelListings {
   private final LongConsumer dropPages;
   private final Executor background;
   private final LongSupplier nanoTime;
+  private final boolean isExclusive;
 
   /** The directories without a caching handle; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Listing> idle = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Long, Listing> idle = new LinkedHashMap<>();
 
-  @GuardedBy("this") private final Map<Long, Listing> open = new HashMap<>();
+  @GuardedBy("this")
+  private final Map<Long, Listing> open = new HashMap<>();
 
   /** The positions of the changes whose drop is running. */
-  @GuardedBy("this") private final List<Long> dropping = new ArrayList<>();
+  @GuardedBy("this")
+  private final List<Long> dropping = new ArrayList<>();
 
   /**
    * @param dropPages makes the kernel drop the pages of a directory
    */
-  public KernelListings(LongConsumer dropPages, Executor background, LongSupplier nanoTime) {
+  public KernelListings(
+      LongConsumer dropPages, Executor background, LongSupplier nanoTime, boolean isExclusive) {
+    this.isExclusive = isExclusive;
     this.dropPages = dropPages;
     this.background = background;
     this.nanoTime = nanoTime;
@@ -123,13 +132,13 @@ public final class KernelListings {
     }
     boolean isCaching = false;
     try {
-      isCaching = isUnchanged(listing, content.get());
+      isCaching = isExclusive ? content.get() != null : isUnchanged(listing, content.get());
     } finally {
       if (!isCaching) {
         close(directory);
       }
     }
-    if (isCaching && !keep(listing)) {
+    if (isCaching && !isExclusive && !keep(listing)) {
       dropPages.accept(directory);
     }
     return isCaching;
@@ -137,9 +146,11 @@ public final class KernelListings {
 
   private synchronized @Nullable Listing reserve(long directory) {
     Listing listing = idle.get(directory);
-    if (listing == null || !isWithin(listing, FREQUENT) || open.size() >= MAX_DIRECTORIES) {
+    boolean isWanted = isExclusive || (listing != null && isWithin(listing, FREQUENT));
+    if (!isWanted || open.containsKey(directory) || open.size() >= MAX_DIRECTORIES) {
       return null;
     }
+    listing = listing == null ? new Listing() : listing;
     idle.remove(directory);
     open.put(directory, listing);
     return listing;
@@ -199,7 +210,8 @@ public final class KernelListings {
     }
   }
 
-  @GuardedBy("this") private void putIdle(long directory, Listing listing) {
+  @GuardedBy("this")
+  private void putIdle(long directory, Listing listing) {
     idle.putLast(directory, listing);
     if (idle.size() > MAX_DIRECTORIES) {
       idle.pollFirstEntry();

@@ -5,6 +5,10 @@
  *
  * <p>Both get each change of another mount after the file system's cache. Neither blocks the feed:
  * if the kernel has not dropped something yet, the acknowledgement of the change waits instead.
+ *
+ * <p>An exclusive mount lets the kernel cache for a day ({@link
+ * dev.trivet.mount.internal.caches.CacheTimes}), which {@link
+ * dev.trivet.mount.internal.caches.ExclusiveCache} makes safe.
  */
 @NullMarked
 package dev.trivet.mount.internal.caches;

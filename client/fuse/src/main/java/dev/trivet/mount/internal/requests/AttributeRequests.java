@@ -1,5 +1,6 @@
 package dev.trivet.mount.internal.requests;
 
+import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileSystem;
@@ -29,6 +30,12 @@ final class AttributeRequests {
   /** Times are stored as 64 bits of nanoseconds: from 1677 to 2262. */
   private static final long MAX_SECONDS = Long.MAX_VALUE / NANOS - 1;
 
+  private final CacheTimes times;
+
+  AttributeRequests(CacheTimes times) {
+    this.times = times;
+  }
+
   void get(FileSystem files, Request request) {
     put(request, files.attributes(request.node()));
   }
@@ -40,7 +47,7 @@ final class AttributeRequests {
         request.reply(),
         FileTypes.stat(found),
         found.getBirthTimeNanos(),
-        FileSystem.CACHE_SECONDS);
+        times.ofAttributes(found));
   }
 
   /** chmod, chown, truncate and utimens ({@code fuse_setattr_in}). */
@@ -84,8 +91,8 @@ final class AttributeRequests {
     return Math.clamp(seconds, -MAX_SECONDS, MAX_SECONDS) * NANOS + nanos;
   }
 
-  private static void put(Request request, Attributes attributes) {
-    Answers.attributes(request.reply(), FileTypes.stat(attributes), FileSystem.CACHE_SECONDS);
+  private void put(Request request, Attributes attributes) {
+    Answers.attributes(request.reply(), FileTypes.stat(attributes), times.ofAttributes(attributes));
   }
 
   void space(FileSystem files, Request request) {

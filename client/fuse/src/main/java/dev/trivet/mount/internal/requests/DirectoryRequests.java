@@ -8,6 +8,7 @@ import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.KernelChannel;
@@ -34,9 +35,20 @@ final class DirectoryRequests {
   private static final ByteString PARENT = ByteString.copyFromUtf8("..");
   private static final int FIRST_NAME = 2;
 
+  /** Of a listing that the kernel of an exclusive mount caches. Each open reads that many. */
+  private static final int MAX_EXCLUSIVE_NAMES = 1000;
+
+  /** Beyond this memory of all streams, an exclusive mount reads no names at an open. */
+  private static final long MAX_EXCLUSIVE_BYTES = 4 << 20;
+
+  /** In place of the digest that an exclusive mount does not need. */
+  private static final HashCode ANY_CONTENT = HashCode.fromInt(0);
+
   /** Of the streams of all mounts. */
   private static final AtomicLong RETAINED_BYTES = new AtomicLong();
 
+  private final CacheTimes times;
+  private final boolean isExclusive;
   private final AtomicLong handles = new AtomicLong();
 
   /** Bounded by the system's limit of open files. */
@@ -45,12 +57,18 @@ final class DirectoryRequests {
   /** Null until the kernel is connected, which precedes its first request. */
   private @Nullable KernelListings listings;
 
+  DirectoryRequests(CacheTimes times, boolean isExclusive) {
+    this.times = times;
+    this.isExclusive = isExclusive;
+  }
+
   KernelListings connect(KernelChannel kernel) {
     listings =
         new KernelListings(
             kernel::dropListing,
             drop -> Thread.ofPlatform().daemon().name("volume-listing").start(drop),
-            System::nanoTime);
+            System::nanoTime,
+            isExclusive);
     return listings;
   }
 
@@ -96,9 +114,14 @@ final class DirectoryRequests {
   }
 
   /** A digest of what a stream lists; null if it has too many names or cannot be read. */
-  private static @Nullable HashCode content(
-      FileSystem files, long directory, DirectoryStream stream) {
+  private @Nullable HashCode content(FileSystem files, long directory, DirectoryStream stream) {
     try {
+      if (isExclusive) {
+        boolean fits =
+            RETAINED_BYTES.get() < MAX_EXCLUSIVE_BYTES
+                && stream.get(MAX_EXCLUSIVE_NAMES, after -> files.list(directory, after)) == null;
+        return fits ? ANY_CONTENT : null;
+      }
       Hasher digest = Hashing.sha256().newHasher().putLong(files.parent(directory));
       for (int number = 0; number <= KernelListings.MAX_NAMES; number++) {
         DirectoryName listed = stream.get(number, after -> files.list(directory, after));
@@ -183,7 +206,8 @@ final class DirectoryRequests {
       reply.clear();
     }
     if (reply.position() == 0) {
-      endListing(files, request, stream, position <= FIRST_NAME + KernelListings.MAX_NAMES);
+      int maxNames = isExclusive ? MAX_EXCLUSIVE_NAMES : KernelListings.MAX_NAMES;
+      endListing(files, request, stream, position <= FIRST_NAME + maxNames);
     }
   }
 
@@ -209,7 +233,7 @@ final class DirectoryRequests {
   }
 
   /** Returns false at the end of the directory, and when the reply is full. */
-  private static boolean put(
+  private boolean put(
       FileSystem files,
       ByteBuffer reply,
       long directory,
@@ -230,8 +254,9 @@ final class DirectoryRequests {
       if (current == null) {
         Answers.noEntry(reply, 0);
       } else {
-        int seconds = files.entrySeconds(directory, listed.name(), current);
-        Answers.entry(reply, FileTypes.stat(current), seconds, files.entryAttributeSeconds());
+        int seconds = times.ofName(files, directory, listed.name(), current);
+        Answers.entry(
+            reply, FileTypes.stat(current), seconds, times.ofEntryAttributes(files, current));
       }
     }
     Answers.name(reply, listed.inode(), listed.mode(), listed.name().toByteArray(), position + 1);

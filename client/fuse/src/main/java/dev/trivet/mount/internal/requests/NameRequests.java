@@ -5,6 +5,7 @@ import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.CreationMask;
 import dev.trivet.files.internal.sharing.SharedVolume;
+import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
@@ -24,11 +25,13 @@ final class NameRequests {
   private static final int RENAME_WHITEOUT = 4;
 
   private final FileRequests opened;
+  private final CacheTimes times;
 
   /** Null unless the volume is shared. */
   private final @Nullable SharedVolume sharing;
 
-  NameRequests(FileRequests opened, @Nullable SharedVolume sharing) {
+  NameRequests(FileRequests opened, CacheTimes times, @Nullable SharedVolume sharing) {
+    this.times = times;
     this.sharing = sharing;
     this.opened = opened;
   }
@@ -37,7 +40,7 @@ final class NameRequests {
     ByteString name = name(request.body());
     Attributes found = files.lookup(request.node(), name);
     if (found == null) {
-      Answers.noEntry(request.reply(), files.entrySeconds(request.node(), name, null));
+      Answers.noEntry(request.reply(), times.ofName(files, request.node(), name, null));
     } else {
       var _ = putEntry(files, request, name, found);
     }
@@ -194,14 +197,14 @@ final class NameRequests {
   }
 
   /** Starts the response with a name of the request's directory, and returns it. */
-  private static ByteBuffer putEntry(
+  private ByteBuffer putEntry(
       FileSystem files, Request request, ByteString name, Attributes found) {
     ByteBuffer reply = request.reply();
     Answers.entry(
         reply,
         FileTypes.stat(found),
-        files.entrySeconds(request.node(), name, found),
-        files.entryAttributeSeconds());
+        times.ofName(files, request.node(), name, found),
+        times.ofEntryAttributes(files, found));
     return reply;
   }
 

@@ -5,9 +5,14 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.internal.caches.EntryAttributes;
+import dev.trivet.mount.internal.caches.ExclusiveCache;
 import dev.trivet.mount.internal.caches.KernelListings;
+import dev.trivet.mount.internal.caches.KernelVersion;
+import dev.trivet.mount.internal.caches.OwnChanges;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
@@ -54,16 +59,19 @@ public final class VolumeFileSystem implements RequestHandler {
   private final NameRequests names;
   private final FileRequests bytes;
 
-  private final AttributeRequests attributes = new AttributeRequests();
+  private final AttributeRequests attributes;
   private final RangeRequests ranges = new RangeRequests();
   private final XattrRequests xattrs = new XattrRequests();
-  private final DirectoryRequests directories = new DirectoryRequests();
+  private final DirectoryRequests directories;
   private final MappedPages mapped = new MappedPages();
   private final Budget.Share writeBytes = WRITE_BYTES.share();
   private volatile Duration stuckLimit = RequestHandler.super.stuckLimit();
 
   /** Null unless the volume is shared; set before the first request. */
   private @Nullable LockRequests locks;
+
+  /** Null if the volume is shared; set before the first request. */
+  private volatile @Nullable ExclusiveCache cache;
 
   /** Of the previous process; they are taken on once the kernel is connected. */
   private List<LockRequest> inheritedLockRequests = List.of();
@@ -84,9 +92,17 @@ public final class VolumeFileSystem implements RequestHandler {
     this.observer = observer;
     this.source = source;
     this.bytes = new FileRequests(source instanceof SharedMount shared ? shared : null);
+    VolumeFiles exclusive = exclusiveFiles();
+    CacheTimes times = new CacheTimes(exclusive, KernelVersion.running());
+    this.attributes = new AttributeRequests(times);
+    this.directories = new DirectoryRequests(times, exclusive != null);
     this.names =
         new NameRequests(
-            bytes, source instanceof SharedMount shared ? shared.files().sharing() : null);
+            bytes, times, source instanceof SharedMount shared ? shared.files().sharing() : null);
+  }
+
+  private @Nullable VolumeFiles exclusiveFiles() {
+    return source instanceof VolumeFiles files && !session.isShared() ? files : null;
   }
 
   @Override
@@ -154,8 +170,10 @@ public final class VolumeFileSystem implements RequestHandler {
   private void respond(FileSystem files, Request request, boolean hasMappedPages) {
     EntryAttributes guard = guardOf(request);
     long begun = guard == null ? 0 : guard.begin();
+    OwnChanges.Change change = null;
     int errno;
     try {
+      change = beginChange(files, request);
       errno = answer(files, request, hasMappedPages) ? 0 : Errno.ENOSYS;
     } catch (TrivetException e) {
       LOG.debug(
@@ -175,6 +193,9 @@ public final class VolumeFileSystem implements RequestHandler {
     if (errno == 0) {
       mapped.files().succeeded(request);
     }
+    if (errno == 0 && change != null) {
+      change.made();
+    }
     // EIO makes no claim about the volume that could be stale.
     boolean needsSession =
         errno != Errno.EIO && !Opcode.isClose(request.opcode()) && !request.isAbandoned();
@@ -188,6 +209,9 @@ public final class VolumeFileSystem implements RequestHandler {
     } else {
       bytes.send(request);
     }
+    if (change != null && (errno != 0 || isUncertain || request.isAbandoned())) {
+      change.failed();
+    }
     if (Opcode.isChange(request.opcode())
         && (errno == Errno.EIO || isUncertain || request.isAbandoned())) {
       directories.changedUnnoticed();
@@ -196,6 +220,14 @@ public final class VolumeFileSystem implements RequestHandler {
       mapped.files().undone(request);
       undoOpening(files, request);
     }
+  }
+
+  /** Null unless the request changes an exclusive volume. */
+  private OwnChanges.@Nullable Change beginChange(FileSystem files, Request request) {
+    ExclusiveCache exclusive = cache;
+    return exclusive != null && Opcode.isChange(request.opcode()) && !session.isOver()
+        ? exclusive.changes().begin(files, request)
+        : null;
   }
 
   /** Null unless the request finds attributes that another mount may change. */
@@ -296,6 +328,8 @@ public final class VolumeFileSystem implements RequestHandler {
   public void connected(KernelChannel kernel) {
     mapped.connect(kernel);
     KernelListings listings = directories.connect(kernel);
+    VolumeFiles exclusive = exclusiveFiles();
+    cache = exclusive == null ? null : new ExclusiveCache(kernel, session, exclusive);
     if (source instanceof SharedMount shared) {
       shared.connect(kernel);
       shared.connectListings(listings);
@@ -335,6 +369,24 @@ public final class VolumeFileSystem implements RequestHandler {
   @Override
   public void stuck() {
     session.fence();
+    expireRoot();
+  }
+
+  /** As {@link ExclusiveCache#checkSession}. */
+  public void checkSession() {
+    withCache(ExclusiveCache::checkSession);
+  }
+
+  /** As {@link ExclusiveCache#expireRoot}, for a connection that is about to end. */
+  public void expireRoot() {
+    withCache(ExclusiveCache::expireRoot);
+  }
+
+  private void withCache(Consumer<ExclusiveCache> action) {
+    ExclusiveCache exclusive = cache;
+    if (exclusive != null) {
+      action.accept(exclusive);
+    }
   }
 
   /** Takes over what programs have stored through mappings, unless that takes too long. */
@@ -381,12 +433,17 @@ public final class VolumeFileSystem implements RequestHandler {
 
   /** As {@link FileSystemSource#isCommitted}. A waiter adds its lock before it stops waiting. */
   public boolean isCommitted() {
-    return (locks == null || !locks.hasWaiters()) && source.isCommitted();
+    ExclusiveCache exclusive = cache;
+    // The next process would not know which names the kernel has to forget.
+    return (locks == null || !locks.hasWaiters())
+        && (exclusive == null || exclusive.outdatedNames().isEmpty())
+        && source.isCommitted();
   }
 
   /** As {@link FileSystemSource#commitAll}. */
   public void commitAll() {
     source.commitAll();
+    withCache(exclusive -> exclusive.outdatedNames().awaitEmpty());
   }
 
   /** As {@link dev.trivet.mount.shared.KernelPages#hold}. */

@@ -17,7 +17,7 @@ final class KernelListingsTest {
   private final List<Long> dropped = new ArrayList<>();
   private final List<Runnable> background = new ArrayList<>();
   private final KernelListings listings =
-      new KernelListings(dropped::add, background::add, nanos::get);
+      new KernelListings(dropped::add, background::add, nanos::get, false);
 
   @Test
   void anUnchangedListingIsKeptUntilItsNamesExpire() {

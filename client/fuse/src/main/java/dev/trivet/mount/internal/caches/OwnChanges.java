@@ -1,0 +1,128 @@
+package dev.trivet.mount.internal.caches;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.kernel.KernelChannel;
+import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.posix.Modes;
+import dev.trivet.proto.files.Attributes;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the kernel of an exclusive mount what its own changes have outdated, because no cache there
+ * expires soon.
+ *
+ * <p>After most changes, the kernel only marks the attributes as invalid. A response to an earlier
+ * GETATTR can still arrive and make the old ones valid again. A notification voids that response.
+ * And after an error, the kernel assumes that nothing has changed, which is wrong if its caller was
+ * killed or the change could not be committed in time. Thread-safe.
+ */
+public final class OwnChanges {
+  private static final int SET_ID_BITS = Modes.SET_USER_ID | Modes.SET_GROUP_ID;
+
+  /**
+   * @param before what the name referred to; null if it was missing
+   */
+  private record Name(ChangedName name, @Nullable Attributes before) {}
+
+  private final KernelChannel kernel;
+  private final OutdatedNames outdated;
+
+  public OwnChanges(KernelChannel kernel, OutdatedNames outdated) {
+    this.kernel = kernel;
+    this.outdated = outdated;
+  }
+
+  /** Must be called before a request that {@link Opcode#isChange} is handled. May block. */
+  public Change begin(FileSystem files, Request request) {
+    Change change = new Change(files);
+    for (ChangedName name : ChangedName.allIn(request)) {
+      change.add(name, files.lookup(name.parent(), name.name()));
+    }
+    switch (request.opcode()) {
+      case Opcode.LINK -> change.inodes.add(request.body().getLong(0));
+      case Opcode.COPY_FILE_RANGE -> change.inodes.add(request.body().getLong(16));
+      case Opcode.WRITE -> {
+        change.inodes.add(request.node());
+        change.isKnownToKernel =
+            !request.isPageWriteBack()
+                && (files.attributes(request.node()).getMode() & SET_ID_BITS) == 0;
+      }
+      case Opcode.SETATTR -> {
+        change.inodes.add(request.node());
+        change.isKnownToKernel = true;
+      }
+      case Opcode.FALLOCATE, Opcode.SETXATTR, Opcode.REMOVEXATTR ->
+          change.inodes.add(request.node());
+      default -> {}
+    }
+    return change;
+  }
+
+  /** What one request may change. Confined to its thread. */
+  public final class Change {
+    private final FileSystem files;
+    private final List<Name> names = new ArrayList<>(2);
+    private final List<Long> inodes = new ArrayList<>(4);
+
+    /** Whether a successful response has the effect of a notification. */
+    private boolean isKnownToKernel;
+
+    private Change(FileSystem files) {
+      this.files = files;
+    }
+
+    private void add(ChangedName name, @Nullable Attributes before) {
+      names.add(new Name(name, before));
+      if (!inodes.contains(name.parent())) {
+        inodes.add(name.parent());
+      }
+      if (before != null) {
+        inodes.add(before.getInode());
+      }
+    }
+
+    /** The change is made, and its response is about to be sent. */
+    public void made() {
+      if (!isKnownToKernel) {
+        inodes.forEach(kernel::dropAttributes);
+      }
+      if (names.size() == 2 && names.get(0).name().parent() != names.get(1).name().parent()) {
+        names.forEach(this::dropListingOfMoved);
+      }
+    }
+
+    /** The listing of a directory names its parent. */
+    private void dropListingOfMoved(Name name) {
+      if (name.before() != null && Modes.isDirectory(name.before())) {
+        kernel.dropListing(name.before().getInode());
+      }
+    }
+
+    /** The kernel has got an error, whether or not the change is made. May block. */
+    public void failed() {
+      List<ChangedName> changed = names.stream().filter(this::hasChanged).map(Name::name).toList();
+      if (names.isEmpty() || !changed.isEmpty()) {
+        inodes.forEach(kernel::dropAttributes);
+      }
+      changed.forEach(outdated::add);
+    }
+
+    private boolean hasChanged(Name each) {
+      try {
+        return inodeOf(files.lookup(each.name().parent(), each.name().name()))
+            != inodeOf(each.before());
+      } catch (TrivetException | ErrnoException _) {
+        return true;
+      }
+    }
+
+    private static long inodeOf(@Nullable Attributes found) {
+      return found == null ? 0 : found.getInode();
+    }
+  }
+}

@@ -1,0 +1,198 @@
+package dev.trivet.mount;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.resume.RequestObserver;
+import dev.trivet.proto.log.Durability;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The kernel of an exclusive mount keeps its cache, which hides no change and no fence. */
+@Tag("system")
+final class KernelCacheExclusiveIT extends KernelMounts {
+  private static final int[] CACHEABLE = {
+    Opcode.LOOKUP, Opcode.GETATTR, Opcode.READ, Opcode.READDIR, Opcode.READDIRPLUS, Opcode.GETXATTR
+  };
+
+  private static String newVolume() {
+    return node.newVolume(0, Durability.DURABILITY_FSYNC);
+  }
+
+  @Test
+  void readingAnUnchangedTreeAfterAPauseOnlyOpensAndClosesIt() throws Exception {
+    readAgainAfter(2, 10);
+  }
+
+  @Test
+  @Tag("long")
+  void readingAnUnchangedTreeAfterAnIdleMinuteOnlyOpensAndClosesIt() throws Exception {
+    readAgainAfter(61, 2);
+  }
+
+  private void readAgainAfter(int idleSeconds, int attempts) throws Exception {
+    String volume = newVolume();
+    Mounted writer = mount(volume);
+    String fill =
+        """
+        for n in range(300):
+            os.mkdir(str(n)); open(f'{n}/file', 'w').write(str(n)); os.symlink('file', f'{n}/link')
+        """;
+    var _ = run(writer, fill);
+    writer.mount().close();
+    RequestCounts requests = new RequestCounts();
+    // The kernel asks for the access time again after it has read content, so two passes fill it.
+    String script =
+        """
+        def read():
+            total = 0
+            for name in os.listdir():
+                assert os.path.isdir(name) and not os.path.exists(f'{name}/missing')
+                total += sum(int(open(f'{name}/{each}').read()) for each in os.listdir(name))
+            return total
+        read(); read()
+        print('ready')
+        for seconds in sys.stdin: time.sleep(int(seconds)); print(read())
+        """;
+    Process program = startReady(mount(volume, requests), script);
+    assertThat(requests.of(Opcode.READ)).isGreaterThanOrEqualTo(300);
+
+    // A kernel that is short of memory may evict anything, which earns it another attempt.
+    for (int attempt = 0; attempt < attempts && requests.of(CACHEABLE) > 0; attempt++) {
+      requests.clear();
+      program.outputWriter().append(idleSeconds + "\n").flush();
+      assertThat(program.inputReader().readLine()).isEqualTo("89700");
+    }
+
+    assertThat(requests.of(CACHEABLE)).isZero();
+    assertThat(requests.of(Opcode.OPEN)).isEqualTo(600);
+    assertThat(requests.of(Opcode.READLINK)).isLessThan(300);
+  }
+
+  @Test
+  void programsNoticeAFenceAlthoughEverythingIsCached() throws Exception {
+    Mounted mounted = mount(newVolume());
+    String script =
+        """
+        os.mkdir('d'); open('d/file', 'w').write('cached'); os.fsync(os.open('.', 0))
+        directory, held = os.open('d', 0), os.open('d/file', 0)
+        def fails(call):
+            try: call()
+            except OSError as e: return e.errno == 5
+        by_path = [lambda: os.stat(f'{sys.argv[1]}/d/file'), lambda: os.stat('d/missing'),
+                   lambda: os.fstat(held), lambda: os.pread(held, 1, 6)]
+        assert not any(fails(call) for call in 2 * by_path)
+        print('ready'); input()
+        fails(lambda: os.mkdir('other') or os.fsync(directory))
+        print(fails(lambda: os.open('file', 0, dir_fd=directory)), fails(lambda: os.listdir(directory)))
+        while not all(fails(call) for call in by_path): time.sleep(0.02)
+        print('noticed')
+        """;
+    Process program = startReady(mounted, script);
+    mounted.channel().rejection = _ -> ErrorCode.SESSION_EXPIRED;
+
+    proceed(program);
+
+    assertThat(program.inputReader().lines()).containsExactly("True True", "noticed");
+    assertThat(mounted.mount().isServed()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          os.mkdir('new')         ; ['new', 'old'] True 0o600
+          os.unlink('old')        ; [] False False
+          os.rename('old', 'new') ; ['new'] True False
+          os.chmod('old', 0o400)  ; ['old'] False 0o400
+          """)
+  void theChangeOfAKilledProcessBecomesVisible(String change, String expected) throws Exception {
+    Mounted mounted = mount(node.newVolume(0, Durability.DURABILITY_CLOSE));
+    String look =
+        """
+        new = os.path.exists('new')
+        mode = os.path.exists('old') and oct(os.stat('old').st_mode & 0o777)
+        """;
+    var _ = run(mounted, "os.close(os.open('old', os.O_CREAT, 0o600)); os.listdir()\n" + look);
+    mounted.cutOff("Mutate");
+    mounted.channel().forgetCalls();
+    Process killed = start(mounted, change);
+    await().until(() -> mounted.channel().calls().contains("Mutate"));
+    killed.destroyForcibly().waitFor();
+
+    mounted.cutOff();
+
+    String report = look + "print(os.listdir(), new, mode)";
+    await().untilAsserted(() -> assertThat(run(mounted, report)).isEqualTo(expected));
+  }
+
+  @Test
+  void attributesThatAChangeHasOvertakenAreNotCached() throws Exception {
+    AtomicBoolean holdsNext = new AtomicBoolean();
+    CompletableFuture<Void> held = new CompletableFuture<>();
+    CompletableFuture<Void> overtaken = new CompletableFuture<>();
+    RequestObserver gate =
+        new RequestObserver() {
+          @Override
+          public void responding(Request request, int errno) {
+            if (request.opcode() == Opcode.GETATTR && holdsNext.getAndSet(false)) {
+              held.complete(null);
+              overtaken.join();
+            }
+          }
+        };
+    String script =
+        """
+        import ctypes
+        AT_FDCWD, AT_STATX_FORCE_SYNC, STATX_NLINK = -100, 0x2000, 4
+        os.mkdir('d'); os.stat('d')
+        arguments = AT_FDCWD, b'd', AT_STATX_FORCE_SYNC, STATX_NLINK, ctypes.create_string_buffer(256)
+        slow = threading.Thread(target=ctypes.CDLL(None).statx, args=arguments)
+        print('ready'); input()
+        slow.start(); input()
+        os.mkdir('d/child'); print('made')
+        slow.join(); print(os.stat('d').st_nlink)
+        """;
+    Process program = startReady(mount(newVolume(), gate), script);
+
+    try {
+      holdsNext.set(true);
+      proceed(program);
+      held.join();
+      proceed(program);
+      assertThat(program.inputReader().readLine()).isEqualTo("made");
+    } finally {
+      overtaken.complete(null);
+    }
+
+    assertThat(program.inputReader().readLine()).isEqualTo("3");
+  }
+
+  @Test
+  void whatTheKernelCannotInferFromItsOwnCallsIsCorrected() throws Exception {
+    String script =
+        """
+        import ctypes, struct
+        os.makedirs('a/moved'); os.mkdir('b'); os.listdir('a/moved')
+        os.rename('a/moved', 'b/moved')
+        with open('sparse', 'wb', 0) as f:
+            f.truncate(1 << 20); f.write(bytes(4096)); os.fsync(f.fileno())
+            f.seek(0); f.write(bytes(4096)); os.stat('sparse'); os.fsync(f.fileno())
+        while os.stat('sparse').st_blocks != 8: time.sleep(0.02)
+        names = ctypes.create_string_buffer(256)
+        ctypes.CDLL(None).getdents64(os.open('b/moved', 0), names, 256)
+        print(struct.unpack_from('Q', names, 24)[0] == os.stat('b').st_ino)
+        """;
+
+    assertThat(run(mount(newVolume()), script)).isEqualTo("True");
+  }
+}
