@@ -24,4 +24,5 @@ export default [
       ],
     },
   },
+  { files: [".ci/site/**"], languageOptions: { globals: globals.node } },
 ];

@@ -1,5 +1,5 @@
 # Runs the stages of .ci/run side by side for every change, and all tests each week and for a tag. For a tag vVERSION, it then builds the
-# release, pushes the image and the chart to the repository's own registry, and attaches the files to a draft.
+# release, pushes the image and the chart to the repository's own registry, and attaches the files to a draft, and publishes the manual.
 name: CI
 
 on:
@@ -112,3 +112,28 @@ jobs:
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file target/notes.md target/release/*
         env:
           GH_TOKEN: ${{ github.token }}
+
+  manual:
+    needs: draft
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: .ci/site/run
+        env:
+          SITE_BASE: ${{ steps.pages.outputs.base_path }}/
+          SITE_SOURCES: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
+      - uses: actions/upload-pages-artifact@v4
+        with: {path: .ci/site/target/site}
+      - id: deployment
+        uses: actions/deploy-pages@v4
