@@ -24,7 +24,7 @@ final class LogEventIdsTest {
           "OpenFiles.inode-goes-away-when-the-session-ends");
 
   @ParameterizedTest
-  @ValueSource(strings = {"542c8b9e", "7730cef0", "d611d8b1", "0dea66f9"})
+  @ValueSource(strings = {"542c8b9e", "7730cef0", "d611d8b1", "0dea66f9", "1d047b93"})
   void everyReleasedEventIdIsStillLogged(String release) throws IOException {
     Set<String> current = new HashSet<>();
     for (String module :
