@@ -35,7 +35,8 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/prepare-cgroups && .ci/run ${{ matrix.stages }}
         env:
-          CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          # A new machine has no records, so all areas are due, and their job has the time for all.
+          CI_SECONDS: 5100
 
   # One machine would need longer than a job may take.
   all:

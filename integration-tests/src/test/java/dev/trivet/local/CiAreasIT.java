@@ -11,14 +11,27 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code .ci/areas} in a repository with three areas of 100 seconds, and in this one. */
+/**
+ * {@code .ci/areas} in a repository with three areas of 100 seconds, and with this repository's
+ * table. The launcher there runs the script in the variable TESTS.
+ */
 @Tag("system")
 final class CiAreasIT {
   private static final Path REAL = Path.of("../.ci/areas").toAbsolutePath();
-  private static final String COMMIT =
-      "git add . && git -c user.name=test -c user.email=test@example.com commit -qm test\n";
-  private static final String CHANGE_B = "echo changed >>m/src/main/java/dev/trivet/b/Code.java\n";
+
+  private static final String FUNCTIONS =
+      """
+      export TESTS='echo Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'
+      commit() { git add . && git -c user.name=test -c user.email=test@example.com commit -qm test; }
+      change() { mkdir -p "$(dirname "$1")" && echo changed >>"$1"; }
+      due() { .ci/areas due | cut -d ' ' -f 1 | sort; }
+      pass() { .ci/areas run 1000 >/dev/null; }
+      export -f commit change
+      """;
 
   @TempDir private Path directory;
 
@@ -31,80 +44,138 @@ final class CiAreasIT {
         run(
             """
             for area in a b c; do
-              mkdir -p m/src/{main,test}/java/dev/trivet/$area
-              echo $area >m/src/main/java/dev/trivet/$area/Code.java
+              change m/src/main/java/dev/trivet/$area/Code.java
+              change m/src/test/java/dev/trivet/$area/QuickTest.java
               echo '@Tag("system")' >m/src/test/java/dev/trivet/$area/SlowIT.java
-              echo $area >m/src/test/java/dev/trivet/$area/QuickTest.java
-              printf 'area %s 100\\n  tests %s/*\\n  code %s\\n' $area $area $area >>.ci/areas.txt
+              printf 'area %s 100\\n  tests %s/*\\n' $area $area >>.ci/areas.txt
             done
+            printf 'code %s\\n' 'a a' 'b b c' /*IT.java /*.md '/used.md c' >>.ci/areas.txt
+            printf '#!/bin/bash\\necho "$@"; eval "$TESTS"\\n' >trivet
+            chmod +x trivet
             git init -q
-            export GIT_COMMITTER_DATE=2020-01-01T00:00:00Z
-            """
-                + COMMIT
-                + "unset GIT_COMMITTER_DATE; touch other\n"
-                + COMMIT);
+            commit
+            """);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "m/src/main/java/dev/trivet/a/Code.java, a",
+    "m/src/main/java/dev/trivet/b/New.java, b c",
+    "m/src/main/java/dev/trivet/c/Code.java, a b c",
+    "m/src/test/java/dev/trivet/b/SlowIT.java, b",
+    "m/src/test/java/dev/trivet/b/Helper.java, a b c",
+    "m/src/test/java/dev/trivet/d/OtherIT.java, ''",
+    "pom.xml, a b c",
+    "manual/page.md, ''",
+    "used.md, c"
+  })
+  void aChangeSelectsTheAreasThatCanDependOnIt(String file, String areas) throws Exception {
+    assertThat(run("pass; change %s; due | xargs; commit; due | xargs".formatted(file)))
+        .containsExactly(areas, areas);
   }
 
   @Test
-  void aChangedAreaAndOneOtherRunEvenWithoutTime() throws Exception {
-    List<String> plan = run(CHANGE_B + COMMIT + "touch later\n" + COMMIT + ".ci/areas plan -500");
-
-    assertThat(plan)
-        .satisfiesExactly(
-            line -> assertThat(line).startsWith("run b changed"),
-            line -> assertThat(line).matches("run [ac] in rotation"),
-            line -> assertThat(line).matches("skip [ac] unchanged since .*"));
+  void aMovedFileSelectsTheAreasOfBothPlaces() throws Exception {
+    assertThat(run("pass; git mv m/src/main/java/dev/trivet/{b/Code,a/Moved}.java; commit; due"))
+        .containsExactly("a", "b", "c");
   }
 
   @Test
-  void theRotationFillsTheTime() throws Exception {
-    assertThat(run(".ci/areas plan 299")).filteredOn(line -> line.startsWith("run")).hasSize(2);
-    assertThat(run(".ci/areas plan 300")).filteredOn(line -> line.startsWith("run")).hasSize(3);
+  void anAreaIsDueUntilItHasPassedOnAKnownCommit() throws Exception {
+    assertThat(run("due")).containsExactly("a", "b", "c");
+    assertThat(run("pass; .ci/areas run 1000")).containsExactly("areas: none is due");
+    assertThat(run("printf %040d 1 >../records/b; due")).containsExactly("b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "echo Tests run: 1; exit 1",
+        "echo Tests run: 2, Failures: 0, Errors: 0, Skipped: 1",
+        "echo Tests run: 1; echo trivet: left out tests",
+        "echo Tests run: 0"
+      })
+  void aRunThatFailsOrSkipsOrTestsNothingWritesNoRecord(String tests) throws Exception {
+    assertThat(run("TESTS='%s' .ci/areas run 1000 &>/dev/null || due".formatted(tests)))
+        .containsExactly("a", "b", "c");
   }
 
   @Test
-  void theRotationReachesEveryArea() throws Exception {
-    List<String> selected =
+  void aRunWithUncommittedChangesWritesNoRecord() throws Exception {
+    assertThat(run("change pom.xml; pass; rm pom.xml; due")).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void aCommitThatIsMadeDuringTheRunStaysDue() throws Exception {
+    assertThat(run("TESTS+='; change pom.xml; commit'; pass; due")).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void theAreaThatHasWaitedLongestRunsFirstWithItsOwnTests() throws Exception {
+    List<String> tests =
         run(
             """
-            for round in 1 2 3; do
-              area=$(.ci/areas plan 0 | awk '$1 == "run" { print $2 }')
-              echo $area
-              .ci/areas passed $area
-            done
+            pass
+            touch -d 2001-01-01 ../records/c
+            touch -d 2002-01-01 ../records/a
+            touch -d 2003-01-01 ../records/b
+            change pom.xml; commit
+            .ci/areas run 1000 | sed -n 's/.*-Dit.test=none,dev.trivet.//p'
             """);
 
-    assertThat(selected).containsExactlyInAnyOrder("a", "b", "c");
+    assertThat(tests).containsExactly("c/SlowIT.java", "a/SlowIT.java", "b/SlowIT.java");
   }
 
   @Test
-  void aChangeCountsUntilItsCommitHasPassed() throws Exception {
-    String passAndPlan = ".ci/areas passed b; .ci/areas plan 0";
-
-    assertThat(run(CHANGE_B + passAndPlan)).anyMatch(line -> line.startsWith("run b changed"));
-    assertThat(directory.resolve("records/b")).doesNotExist();
-    assertThat(run(COMMIT + passAndPlan)).anyMatch(line -> line.startsWith("skip b"));
+  void anAreaThatDoesNotFitIsNamedAndStaysDue() throws Exception {
+    assertThat(run("sed -i 's/b 100/b 2000/' .ci/areas.txt; commit; .ci/areas run 1000"))
+        .anyMatch(line -> line.startsWith("areas: b stays due"));
+    assertThat(run("due")).containsExactly("b");
+    assertThat(run(".ci/areas run -500")).singleElement().asString().contains("b stays due");
   }
 
   @Test
-  void everyAreaRunsIfTheBaseIsUnknown() throws Exception {
-    assertThat(run("CI_BASE=0000000000000000000000000000000000000000 .ci/areas plan 0"))
-        .hasSize(3)
-        .allMatch(line -> line.startsWith("run"));
+  void testsAreStoppedWhenTheTimeRunsOutWithoutHidingTheirFailures() throws Exception {
+    var _ = run("sed -i 's/b 100/b 1/' .ci/areas.txt; commit");
+
+    assertThat(run("TESTS+='; sleep 300' .ci/areas run 6"))
+        .anyMatch(line -> line.startsWith("areas: b stays due, because the time ran out"));
+    assertThat(run("! TESTS='echo \"<<< FAILURE!\"; sleep 300' .ci/areas run 6"))
+        .contains("areas: b has failed or skipped tests");
+    assertThat(run("due")).containsExactly("a", "b", "c");
   }
 
   @Test
-  void anAreaListsOnlyItsSystemTests() throws Exception {
-    assertThat(run(".ci/areas tests a c"))
-        .containsExactly("dev/trivet/a/SlowIT.java", "dev/trivet/c/SlowIT.java");
-  }
-
-  @Test
-  void aPackageThatHasMovedIsAnError() throws Exception {
-    assertThat(run("git mv m/src/main/java/dev/trivet/{b,d}; ! .ci/areas plan 0"))
+  void aRuleWithAnUnknownAreaIsAnError() throws Exception {
+    assertThat(run("echo code c d >>.ci/areas.txt; ! .ci/areas run 1000"))
         .singleElement()
         .asString()
-        .contains("no file of the area b matches");
+        .endsWith("there is no area d");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "pom.xml",
+        "proto/src/main/proto/trivet/trivet.proto",
+        "server/src/main/java/dev/trivet/api/volumes/ServedSession.java",
+        "server/src/main/java/dev/trivet/extents/QuorumExtents.java",
+        "server/src/main/java/dev/trivet/state/cluster/FeatureLevel.java"
+      })
+  void theRealTableSelectsEveryAreaForTheCore(String file) throws Exception {
+    List<String> counts =
+        run(
+            """
+            cp '%s.txt' .ci; commit
+            mkdir ../records
+            for area in $(due); do git rev-parse HEAD >../records/$area; done
+            due | wc -l
+            change %s; due | wc -l
+            grep -c ^area .ci/areas.txt
+            """
+                .formatted(REAL, file));
+
+    assertThat(counts).containsExactly("0", counts.getLast(), counts.getLast());
   }
 
   @Test
@@ -114,24 +185,32 @@ final class CiAreasIT {
     assertThat(inAreas).contains("dev/trivet/console/ConsoleIT.java");
     for (String guard :
         List.of(
+            "AdoptAndRestoreIT",
             "DatabaseCrashIT",
-            "MountStressIT",
-            "JournalModelTest",
             "DelegationModelIT",
-            "RestoreModelTest",
+            "ForeignFolderIT",
+            "HealingTest",
+            "JournalModelTest",
+            "LayoutModelTest",
+            "MembershipCopiesTest",
             "MountSchedulesTest",
-            "ReleasedDataIT")) {
+            "MountStressIT",
+            "ReleasedDataIT",
+            "RestoreModelTest",
+            "SpreadExtentsTest",
+            "VolumeCopyTest")) {
       assertThat(inAreas).noneMatch(file -> file.endsWith("/" + guard + ".java"));
       assertThat(
-              run("git -C '%s' grep -h ^@Tag -- ':/*/%s.java'".formatted(REAL.getParent(), guard)))
+              run(
+                  "git -C '%s' grep --untracked -h ^@Tag -- ':/*/%s.java'"
+                      .formatted(REAL.getParent(), guard)))
           .as(guard)
           .doesNotContain("@Tag(\"long\")");
     }
   }
 
   private List<String> run(String script) throws Exception {
-    ProcessBuilder shell = new ProcessBuilder("bash", "-ec", script);
-    shell.environment().keySet().removeAll(List.of("CI_BASE", "CI_AREAS"));
+    ProcessBuilder shell = new ProcessBuilder("bash", "-efc", FUNCTIONS + script);
     shell.environment().put("CI_RECORDS", directory.resolve("records").toString());
     Process process =
         shell.directory(directory.resolve("checkout").toFile()).redirectErrorStream(true).start();
