@@ -2,20 +2,31 @@
 # Measures the memory and disk that Trivet uses on each server. Source it after common.sh.
 # A test that sets memory_limit_mib fails if a server's share reaches it.
 
-# Prints "PID KIND PSS RSS" in KiB for each of Trivet's JVMs on a server. PSS divides shared pages among their users, so it adds up.
+# Prints "PID KIND PSS RSS PROGRAM" for each of Trivet's processes on a server, in KiB. PSS divides shared pages among their users, so it adds up.
 # shellcheck disable=SC2016
 sample() {
   lab exec "$1" bash -c '
-    for process in $(grep -lx java /proc/[0-9]*/comm 2>/dev/null); do
+    for process in $(grep -lxE "java|perl" /proc/[0-9]*/comm 2>/dev/null); do
       process=${process%/comm}
       case $(tr "\0" " " <"$process/cmdline") in
         *" serve "*) kind=node ;;
         *" volume-plugin "*) kind=driver ;;
         *VolumeAgent*) kind=agent ;;
-        *) kind=keeper ;;
+        *keeper*) kind=keeper ;;
+        *) kind=other ;;
       esac
-      awk -v p="${process#/proc/} $kind" "/^Rss:/ { rss = \$2 } /^Pss:/ { print p, \$2, rss }" "$process/smaps_rollup"
+      awk -v p="${process#/proc/} $kind" -v c="$(cat "$process/comm")" "/^Rss:/ { rss = \$2 } /^Pss:/ { print p, \$2, rss, c }" "$process/smaps_rollup"
     done'
+}
+runs_jvms() { # runs_jvms SERVER KIND...: in alphabetical order
+  local found
+  found=$(sample "$1" | awk '$5 == "java" { print $2 }' | sort | xargs)
+  echo "server $1 runs these JVMs: $found"
+  [[ $found == "${*:2}" ]]
+}
+await_two_jvms() { # await_two_jvms SERVER...
+  local i
+  for i in "$@"; do within 120 "server $i runs only the JVMs of the node and the driver" runs_jvms "$i" driver node; done
 }
 sample_all() { local i; for i in 1 2 3; do sample "$i" | sed "s/^/$1 $i /"; done; } # sample_all TIME
 

@@ -43,12 +43,16 @@ test_release() {
   require_survivors_kept
 }
 
-# load_release COMMIT IMAGE: gives server 1 of a bare lab that release's image, built once with its own scripts, and sets `released` to its
-# sources. The libraries are shared with the integration tests.
-load_release() {
-  local archive=$home/deploy/target/image/release-$1.tar libraries=$home/integration-tests/target/releases/$1
+load_release() { # load_release COMMIT IMAGE: in a bare lab
   make_bare
   use_addresses
+  build_release "$@"
+}
+
+# build_release COMMIT IMAGE: gives server 1 that release's image, built once with its own scripts, and sets `released` to its sources.
+# The libraries are shared with the integration tests.
+build_release() {
+  local archive=$home/deploy/target/image/release-$1.tar libraries=$home/integration-tests/target/releases/$1
   released=$work/release-$1
   mkdir -p "$released/deploy/target/image" "${archive%/*}"
   git -C "$home" archive "$1" | tar -x -C "$released"

@@ -12,7 +12,7 @@ test_no_quorum() {
   deploy_database postgres
   victim=$(holder_of postgres_db)
   start_client postgres "$(others "$victim" | head -n 1)"
-  # The agent names the holder's container to the cluster within a few seconds.
+  # The driver names the holder's container to the cluster within a few seconds.
   within 60 "the cluster knows the holder's task" eval 'trivet volume inspect postgres_data -o json | grep -q postgres_db\\.'
   managers_traffic -I
   blocked=$SECONDS

@@ -29,6 +29,7 @@ final class ImageEntrypointIT {
         Path.of("../deploy/image/entrypoint"),
         home.resolve("entrypoint"),
         StandardCopyOption.COPY_ATTRIBUTES);
+    Files.copy(Path.of("../deploy/image/agent"), home.resolve("agent"));
     Files.createSymbolicLink(home.resolve("jvm"), Path.of("../deploy/jvm").toRealPath());
     Files.createSymbolicLink(home.resolve("runtime"), Path.of(System.getProperty("java.home")));
     Files.writeString(

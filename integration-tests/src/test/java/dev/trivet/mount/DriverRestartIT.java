@@ -33,6 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The volume driver and its keeper as processes. This test takes Docker's part, and the programs of
@@ -71,13 +73,14 @@ final class DriverRestartIT {
   static void start() throws Exception {
     assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     node = new InProcessNode();
-    keeper = startServing("--keeper");
+    keeper = startImageKeeper();
     driver = startServing();
   }
 
   @AfterAll
   static void stop() throws Exception {
     for (Process process : processes) {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
     }
     Mounts.below(directory).forEach(Mounts::detach);
@@ -245,8 +248,10 @@ final class DriverRestartIT {
     assertThat(call("Unmount", volume)).contains(SUCCESS);
   }
 
-  @Test
-  void afterARebootTheKeeperAnswersUntilTheDriverHasStarted() throws Exception {
+  /** The image's keeper comes last, and stays for the other tests. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void afterARebootTheKeeperAnswersUntilTheDriverHasStarted(boolean isOfImage) throws Exception {
     String volume = newVolume();
     assertThat(call("Get", volume)).contains(SUCCESS);
     Path known = directory.resolve("mounts/.known-volumes");
@@ -254,7 +259,7 @@ final class DriverRestartIT {
     driver.destroyForcibly().waitFor();
     keeper.destroyForcibly().waitFor();
 
-    keeper = startServing("--keeper");
+    keeper = isOfImage ? startImageKeeper() : startServing("--keeper");
     FutureTask<String> mounting = inBackground(() -> call("Mount", volume));
 
     assertThat(call("Get", volume)).isEqualTo("{\"Volume\":{\"Name\":\"" + volume + "\"}}");
@@ -263,6 +268,10 @@ final class DriverRestartIT {
     assertThat(mounting).isNotDone();
     driver = startServing();
     assertThat(mounting.get()).contains(mountpoint(volume).toString());
+
+    driver.destroyForcibly().waitFor();
+    driver = startServing();
+    awaitState(volume, "mounted");
     assertThat(call("Unmount", volume)).contains(SUCCESS);
   }
 
@@ -313,29 +322,6 @@ final class DriverRestartIT {
     }
   }
 
-  @Test
-  void theContainersThatTheAgentNamesReachTheCluster() throws IOException {
-    String volume = newVolume();
-    Path file = directory.resolve("trivet.sock.state/.workloads");
-    assertThat(call("Mount", volume)).contains(SUCCESS);
-
-    Files.writeString(
-        file, "{\"%s\":{\"workloads\":[{\"container\":\"web.1\"}]}}".formatted(volume));
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(node.client().volumes().get(volume).getMountsList())
-                    .singleElement()
-                    .returns("web.1", mount -> mount.getWorkloads(0).getContainer()));
-
-    Files.writeString(file, "{}");
-    await().atMost(LIMIT).until(() -> node.client().volumes().get(volume).getMountsCount() == 0);
-    Files.delete(file);
-    assertThat(call("Unmount", volume)).contains(SUCCESS);
-    await().atMost(LIMIT).until(() -> isFree(volume));
-  }
-
   private static String newVolume() {
     return node.newVolume(0, Durability.DURABILITY_FSYNC);
   }
@@ -382,6 +368,22 @@ final class DriverRestartIT {
     command.addAll(List.of(options));
     Process process = start(command);
     assertThat(process.inputReader().readLine()).contains(directory.toString());
+    return process;
+  }
+
+  private static Process startImageKeeper() throws IOException {
+    Path ownSocket = directory.resolve("keeper.sock");
+    Files.deleteIfExists(ownSocket);
+    Process process =
+        start(
+            List.of(
+                ForeignProgram.PERL.require().toString(),
+                "../deploy/image/keeper",
+                "--docker",
+                directory.resolve("trivet.sock").toString(),
+                directory.resolve("mounts").toString(),
+                ownSocket.toString()));
+    await().atMost(LIMIT).until(() -> Files.exists(ownSocket));
     return process;
   }
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Assumptions;
  */
 public enum ForeignProgram {
   AWS("aws", "awscli"),
+  BUSYBOX("/bin/busybox", "busybox-static"),
   CEPH("ceph", "ceph-common"),
   CEPH_MON("ceph-mon", "ceph-mon"),
   CEPH_OSD("ceph-osd", "ceph-osd"),
@@ -43,6 +44,7 @@ public enum ForeignProgram {
   OPENSSL("openssl", "openssl"),
   PATRONI("patroni", "patroni"),
   PATRONICTL("patronictl", "patroni"),
+  PERL("/usr/bin/perl", "perl-base"),
   PHP_CGI("php-cgi", "php-cgi"),
   PROMETHEUS("prometheus", "prometheus"),
   PROMTOOL("promtool", "prometheus"),

@@ -4,7 +4,7 @@ import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The keeper's process for the CSI driver. It loads no library, so that it stays small. */
+/** The CSI driver's keeper as a JVM. The image runs {@code deploy/image/keeper} instead. */
 public final class CsiKeeper {
   private CsiKeeper() {}
 

@@ -1,13 +1,17 @@
 package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
+import io.grpc.Channel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 
 /** The running driver: socket, mounts and connections to the cluster. Closed once. */
@@ -32,8 +36,6 @@ public final class VolumePlugin implements AutoCloseable {
   private final DriverCore core;
   private final Spares spares;
   private final PluginSocket socket;
-  private final Thread reporter;
-  private final Thread surveyReporter;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
   VolumePlugin(TrivetClient client, DriverPaths paths, DriverCore core, Duration wait)
@@ -53,12 +55,6 @@ public final class VolumePlugin implements AutoCloseable {
       catalog.close();
       throw e;
     }
-    WorkloadReporter workloads =
-        new WorkloadReporter(paths.workloadsFile(), mounts::sessionIds, client.channel());
-    this.reporter = Thread.ofVirtual().name("workload-reporter").start(workloads::run);
-    SurveyReporter surveys =
-        new SurveyReporter(paths.surveyFile(), spares::awaitedVolumes, client.channel());
-    this.surveyReporter = Thread.ofVirtual().name("survey-reporter").start(surveys::run);
   }
 
   /**
@@ -108,6 +104,24 @@ public final class VolumePlugin implements AutoCloseable {
         spares.awaitedVolumes().size());
   }
 
+  /** The driver's connection to the cluster. */
+  @Internal
+  public Channel channel() {
+    return client.channel();
+  }
+
+  /** The session of each open mount, by volume. */
+  @Internal
+  public Map<String, Long> sessionIds() {
+    return core.mounts().sessionIds();
+  }
+
+  /** The volumes for which a spare waits on this server. */
+  @Internal
+  public List<String> awaitedVolumes() {
+    return spares.awaitedVolumes();
+  }
+
   private static Path dockerSocket() {
     String host = System.getenv().getOrDefault("DOCKER_HOST", "");
     return Path.of(host.startsWith("unix://") ? host.substring("unix://".length()) : DOCKER_SOCKET);
@@ -139,8 +153,6 @@ public final class VolumePlugin implements AutoCloseable {
   public void close() {
     spares.close();
     core.drain(Duration.ofSeconds(USE_SECONDS));
-    reporter.interrupt();
-    surveyReporter.interrupt();
     socket.close();
     catalog.close();
     core.close();

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The fields under {@code Status} in {@code docker volume inspect}, which the agent reads too. */
+/**
+ * The fields under {@code Status} in {@code docker volume inspect}, which {@code VolumeUsers} reads
+ * too.
+ */
 public final class VolumeStatus {
   /**
    * When this server's working mount was made, in ISO 8601; empty if it has none. Absent while that

@@ -1,39 +1,42 @@
 package dev.trivet.plugin.agent;
 
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.plugin.keeper.DriverPaths;
-import dev.trivet.plugin.keeper.Keeper;
 import dev.trivet.plugin.keeper.KeeperClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("system")
 final class KeeperFilesIT {
   @TempDir private Path directory;
 
   @Test
-  void theKeeperServesWithOnlyTheJarsOfItsPlugin() throws Exception {
-    DriverPaths paths = new DriverPaths(directory.resolve("driver.sock"), directory);
+  void theKeeperServesWithOnlyTheFilesOfItsPlugin() throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "chroot needs root");
+    var _ = ForeignProgram.PERL.require();
+    String busybox = ForeignProgram.BUSYBOX.require().toString();
+    Path tar = new KeeperFiles(Path.of("../deploy/image/keeper").toRealPath()).pack("{}");
+    var _ = Programs.output(List.of(busybox, "tar", "-xf", tar.toString(), "-C", "" + directory));
+    Files.delete(tar);
+    Path root = directory.resolve("rootfs");
     Path log = directory.resolve("log");
 
     Process keeper =
         new ProcessBuilder(
-                System.getProperty("java.home") + "/bin/java",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                KeeperFiles.jars().stream().map(Path::toString).collect(joining(":")),
-                Keeper.class.getName(),
-                paths.socket().toString(),
-                paths.mounts().toString(),
-                directory.resolve("keeper.sock").toString())
+                busybox, "chroot", root.toString(), KeeperFiles.PERL, KeeperFiles.SCRIPT, "/state")
             .redirectError(log.toFile())
             .start();
 
-    try (KeeperClient client = KeeperClient.start(paths)) {
+    try (KeeperClient client =
+        KeeperClient.start(new DriverPaths(root.resolve("state/control"), root))) {
       await().until(() -> client.check() || !keeper.isAlive());
       assertThat(keeper.isAlive()).as(Files.readString(log)).isTrue();
     } finally {

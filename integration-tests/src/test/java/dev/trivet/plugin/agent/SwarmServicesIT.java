@@ -23,7 +23,6 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -35,9 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * The check of services on a real swarm of one server, from the agent's survey through the driver
- * to the verdict and {@code swarm status}. The driver and the node run in this JVM. Docker does not
- * see that driver, so tasks with a Trivet volume do not start.
+ * The check of services on a real swarm of one server, from the driver's survey to the verdict and
+ * {@code swarm status}. The driver and the node run in this JVM. Docker does not see that driver,
+ * so tasks with a Trivet volume do not start.
  */
 @Tag("long")
 final class SwarmServicesIT {
@@ -58,8 +57,7 @@ final class SwarmServicesIT {
       CMD ["/bin/busybox", "sleep", "600"]
       END
       DOCKER_BUILDKIT=0 docker build -q -t app image
-      mkdir lab/n1/srv/{plugins,uploads}
-      docker run -d --pull never --network none --name trivet-volume-driver -v /srv/plugins:/run/docker/plugins app
+      mkdir lab/n1/srv/uploads
       image=$(docker images -q --no-trunc app)
       for i in 1 2 3; do docker service create -d --no-resolve-image --replicas 0 --name trivet_node-$i -e TRIVET_HOST=10.61.0.254 "$image"; done
       docker service create -d --no-resolve-image --name old --mount type=bind,src=/srv/uploads,dst=/declared "$image"
@@ -121,17 +119,14 @@ final class SwarmServicesIT {
   @Test
   void theCausesOfARealStackAreSeenAndCured() throws Exception {
     shell(SET_UP);
-    SurveyFile survey =
-        new SurveyFile(new DockerEngine(socket(), Duration.ofMinutes(1)), InstantSource.system());
     try (InProcessCluster cluster = new InProcessCluster(directory, 1, SwarmServicesIT::onTheLab);
         TrivetClient client = connect(cluster);
-        VolumePlugin _ =
+        VolumePlugin plugin =
             VolumePlugin.start(
-                directory.resolve("lab/n1/srv/plugins/trivet.sock"),
-                directory.resolve("mounts"),
-                connect(cluster))) {
+                directory.resolve("trivet.sock"), directory.resolve("mounts"), connect(cluster));
+        ServerWatch _ =
+            ServerWatch.start(plugin, () -> new DockerEngine(socket(), Duration.ofMinutes(1)))) {
       client.volumes().create("shop_data", 0, false);
-      survey.update();
       await().until(() -> !status().out().contains("no complete report"));
       assertThat(status().out()).containsPattern("old +NO").contains("/srv/uploads");
       assertThat(status().err()).contains("only one manager").doesNotContain("service old");
@@ -140,12 +135,14 @@ final class SwarmServicesIT {
       shell(STACK.formatted(AT_RISK));
       await()
           .untilAsserted(
-              () -> {
-                survey.update();
-                assertThat(causesOf("shop_web"))
-                    .containsExactly(
-                        "local_volume", "anonymous_volume", "bind_mount", "pinned", "few_managers");
-              });
+              () ->
+                  assertThat(causesOf("shop_web"))
+                      .containsExactly(
+                          "local_volume",
+                          "anonymous_volume",
+                          "bind_mount",
+                          "pinned",
+                          "few_managers"));
       assertThat(causesOf("shop_db"))
           .containsExactly("twin", "exclusive_volume", "start_first", "few_managers");
       assertThat(causesOf("shop_proxy")).isEmpty();
@@ -158,10 +155,7 @@ final class SwarmServicesIT {
       shell(STACK.formatted(CURED) + "docker volume rm shop_data");
       await()
           .untilAsserted(
-              () -> {
-                survey.update();
-                assertThat(findings(client)).containsExactly(Finding.Kind.TOO_FEW_MANAGERS);
-              });
+              () -> assertThat(findings(client)).containsExactly(Finding.Kind.TOO_FEW_MANAGERS));
       assertThat(status().err()).doesNotContain("may not survive");
     }
   }

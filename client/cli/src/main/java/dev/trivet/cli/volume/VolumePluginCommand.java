@@ -3,6 +3,7 @@ package dev.trivet.cli.volume;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.plugin.agent.ServerWatch;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
@@ -58,6 +59,10 @@ public final class VolumePluginCommand implements Callable<Integer> {
               + " driver restarts.")
   private boolean isKeeper;
 
+  /** The agent starts its driver with this. */
+  @Option(names = "--for-agent", hidden = true)
+  private boolean isForAgent;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (isKeeper) {
@@ -68,10 +73,8 @@ public final class VolumePluginCommand implements Callable<Integer> {
     CountDownLatch closed = new CountDownLatch(1);
     // A driver that is being replaced still has the metrics port.
     try (MetricsOption.Endpoint endpoint = takesOver ? metrics.startWhenFree() : metrics.start();
-        VolumePlugin plugin =
-            takesOver
-                ? VolumePlugin.takeOver(socket, mounts, connection.connect())
-                : VolumePlugin.start(socket, mounts, connection.connect())) {
+        VolumePlugin plugin = startPlugin();
+        ServerWatch _ = isForAgent ? ServerWatch.start(plugin) : null) {
       endpoint.add(plugin::addMetrics);
       Thread serving = Thread.currentThread();
       Runtime.getRuntime()
@@ -84,6 +87,12 @@ public final class VolumePluginCommand implements Callable<Integer> {
     } finally {
       closed.countDown();
     }
+  }
+
+  private VolumePlugin startPlugin() throws IOException {
+    return takesOver
+        ? VolumePlugin.takeOver(socket, mounts, connection.connect())
+        : VolumePlugin.start(socket, mounts, connection.connect());
   }
 
   /** For a shutdown hook: interrupts a driver's thread and waits until it has closed. */

@@ -1,7 +1,6 @@
 package dev.trivet.plugin.agent;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,19 +32,6 @@ final class Archive {
   private static byte[] tar(List<String> arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of(BUSYBOX, "tar", "-c"));
     command.addAll(arguments);
-    Process tar = new ProcessBuilder(command).start();
-    tar.getOutputStream().close();
-    // Error messages are too short to fill their pipe while the output is read.
-    byte[] archive = tar.getInputStream().readAllBytes();
-    String error = new String(tar.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-    try {
-      if (tar.waitFor() != 0) {
-        throw new IOException("tar of %s: %s".formatted(arguments.getLast(), error.strip()));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while tar read " + arguments.getLast(), e);
-    }
-    return archive;
+    return Programs.output(command);
   }
 }

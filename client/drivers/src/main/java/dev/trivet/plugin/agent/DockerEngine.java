@@ -10,7 +10,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,18 +22,28 @@ final class DockerEngine {
   /** Of Docker 20.10. If a daemon no longer supports it, the daemon's oldest version is used. */
   private static final int MINOR_VERSION = 41;
 
+  private static final Path SOCKET = Path.of("/var/run/docker.sock");
+
+  /** The longest request is the one that stops the driver. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(DriverContainer.STOP_SECONDS + 30);
+
   /** Docker compresses a plugin while it receives it, which takes minutes on a starved server. */
   private static final int UPLOAD_TIMEOUT_FACTOR = 10;
 
   private final Daemon daemon;
   private final Duration uploadTimeout;
 
-  /** Empty until the first request. The agent restarts with the daemon, so it never changes. */
+  /** Empty until the first request. Containers restart with the daemon, so it never changes. */
   private String prefix = "";
 
   DockerEngine(Path socket, Duration timeout) {
     this.daemon = new Daemon(new DaemonAddress.Unix(socket), timeout);
     this.uploadTimeout = timeout.multipliedBy(UPLOAD_TIMEOUT_FACTOR);
+  }
+
+  /** The daemon whose socket the agent's and the driver's containers have. */
+  static DockerEngine local() {
+    return new DockerEngine(SOCKET, TIMEOUT);
   }
 
   Json get(String path) throws IOException {
@@ -66,21 +75,6 @@ final class DockerEngine {
 
   void putArchive(String path, byte[] tar) throws IOException {
     var _ = call(path, url -> daemon.upload("PUT", url, new ByteArrayInputStream(tar), tar.length));
-  }
-
-  /** Runs a command in a container and waits for it. An exit code other than 0 is a failure. */
-  void exec(String container, List<String> command) throws IOException {
-    // With its output attached, the request that starts it ends when the command does.
-    Json body = Json.object().put("AttachStderr", true).put("Cmd", command);
-    Json created = call("/containers/" + container + "/exec", url -> daemon.post(url, body));
-    String exec = "/exec/" + created.text("Id");
-    post(exec + "/start", "{}");
-    String exitCode = get(exec + "/json").text("ExitCode");
-    if (!exitCode.equals("0")) {
-      throw new IOException(
-          "%s in container %s ended with code %s"
-              .formatted(command.getFirst(), container, exitCode));
-    }
   }
 
   void delete(String path) throws IOException {

@@ -3,10 +3,8 @@ package dev.trivet.plugin.agent;
 import dev.trivet.client.Endpoints;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.VolumePlugin;
-import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.swarm.docker.Json;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -34,7 +32,7 @@ record DriverContainer(String image, String endpoints, Access access) {
   static final String PLUGINS = "/run/docker/plugins";
   static final String MOUNTS = "/var/lib/docker-plugins";
 
-  /** Spares ask the swarm whether they are still wanted. */
+  /** For {@link ServerWatch}, and for spares, which ask the swarm whether they are still wanted. */
   private static final String DOCKER_SOCKET = "/var/run/docker.sock";
 
   /** Its value is a checksum of the container's settings. */
@@ -60,15 +58,11 @@ record DriverContainer(String image, String endpoints, Access access) {
     }
   }
 
-  /** They are the same in the driver's container and on the server. */
-  static DriverPaths paths() {
-    return new DriverPaths(Path.of(PLUGINS, DRIVER + ".sock"), Path.of(MOUNTS, DRIVER));
-  }
-
   private List<String> command() {
     return List.of(
         "volume-plugin",
         "--take-over",
+        "--for-agent",
         "--endpoints",
         endpoints,
         "--socket",

@@ -88,6 +88,14 @@ final class DriverSupervisor {
     return isPreviousServing ? State.HANDING_OVER : State.STARTING;
   }
 
+  /**
+   * Whether the driver responds to Docker, which it does only once it has taken the keeper's
+   * descriptors.
+   */
+  boolean responds() throws IOException {
+    return engine.get(VOLUMES).list("Warnings").isEmpty();
+  }
+
   /** A container that keeps crashing does not serve any mount. */
   private static boolean isSteady(@Nullable Json container) {
     return container != null

@@ -1,10 +1,8 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.mount.kernel.DescriptorSocket;
-import dev.trivet.plugin.http.UnixHttpClient;
-import dev.trivet.plugin.keeper.Keeper;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -14,39 +12,35 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Packs the keeper plugin from the agent's own container, so it needs no registry: the Java
- * runtime, the system libraries that this JVM has loaded, and the keeper's jars.
+ * Packs the keeper plugin from the agent's own container, so it needs no registry: the script,
+ * Perl, and the modules and libraries that the script loads.
+ *
+ * @param script {@code deploy/image/keeper}
  */
-final class KeeperFiles {
-  static final String JAVA = "/runtime/bin/java";
-  static final String CLASS_PATH = "/jars/*";
+record KeeperFiles(Path script) implements KeeperPlugin.Packer {
+  static final String PERL = "/usr/bin/perl";
 
-  /** The JDK's classes as a CDS archive, which deploy/image/assemble writes. It is optional. */
-  static final String CLASS_ARCHIVE = "/runtime/lib/keeper.jsa";
-
-  /** A class from each module that the keeper uses. */
-  private static final List<Class<?>> MODULES =
-      List.of(Keeper.class, DescriptorSocket.class, UnixHttpClient.class);
+  /** In the plugin. An installed keeper is replaced when this changes, not with every new image. */
+  static final String SCRIPT = "/keeper-2";
 
   /** The paths that programs name for the dynamic loader, on x86-64 and arm64. */
   private static final List<Path> LOADERS =
       List.of(Path.of("/lib64/ld-linux-x86-64.so.2"), Path.of("/lib/ld-linux-aarch64.so.1"));
 
-  private KeeperFiles() {}
+  /** The image has the script beside the Java runtime. */
+  static KeeperFiles ofImage() {
+    return new KeeperFiles(Path.of(System.getProperty("java.home")).resolveSibling("keeper"));
+  }
 
-  /** As {@link KeeperPlugin.Packer#pack}. */
-  static Path pack(String config) throws IOException {
+  @Override
+  public Path pack(String config) throws IOException {
     Path staging = Files.createTempDirectory("keeper");
     Path tar = staging.resolveSibling(staging.getFileName() + ".tar");
     try {
       Path root = staging.resolve("rootfs");
-      Path runtime = Path.of(System.getProperty("java.home")).toRealPath();
-      link(root, Path.of("/runtime"), runtime);
-      for (Path jar : jars()) {
-        link(root, Path.of(CLASS_PATH).resolveSibling(jar.getFileName()), jar);
-      }
-      for (Path library : systemLibraries(runtime)) {
-        link(root, library, library);
+      link(root, Path.of(SCRIPT), script);
+      for (Path file : neededFiles()) {
+        link(root, file, file);
       }
       Files.writeString(staging.resolve("config.json"), config);
       Archive.writeFollowingLinks(staging, List.of("config.json", "rootfs"), tar);
@@ -69,32 +63,17 @@ final class KeeperFiles {
     Files.createSymbolicLink(link, target);
   }
 
-  static Set<Path> jars() throws IOException {
-    try {
-      Set<Path> jars = new TreeSet<>();
-      for (Class<?> type : MODULES) {
-        jars.add(Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()));
-      }
-      return jars;
-    } catch (URISyntaxException e) {
-      throw new IOException("cannot locate the keeper's jars", e);
-    }
-  }
-
   /** Each under its own name, and under the names of the links that the loader looks for. */
-  private static Set<Path> systemLibraries(Path runtime) throws IOException {
-    Set<Path> mapped = new TreeSet<>();
-    for (String line : Files.readAllLines(Path.of("/proc/self/maps"))) {
-      if (line.matches(".* /\\S+\\.so[.0-9]*")) {
-        mapped.add(Path.of(line.substring(line.lastIndexOf(' ') + 1)));
-      }
-    }
-    mapped.removeIf(library -> library.startsWith(runtime));
-    Set<Path> names = new TreeSet<>(mapped);
-    for (Path directory : mapped.stream().map(Path::getParent).distinct().toList()) {
+  private Set<Path> neededFiles() throws IOException {
+    String listing =
+        new String(Programs.output(List.of(PERL, script.toString(), "--files")), UTF_8);
+    List<Path> loaded = listing.lines().map(Path::of).toList();
+    Set<Path> names = new TreeSet<>(loaded);
+    names.add(Path.of(PERL));
+    for (Path directory : loaded.stream().map(Path::getParent).distinct().toList()) {
       try (Stream<Path> siblings = Files.list(directory)) {
         for (Path link : siblings.filter(Files::isSymbolicLink).filter(Files::exists).toList()) {
-          if (mapped.contains(link.toRealPath())) {
+          if (loaded.contains(link.toRealPath())) {
             names.add(link);
           }
         }

@@ -1,6 +1,5 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.plugin.keeper.Keeper;
 import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +15,10 @@ import java.util.function.Consumer;
 final class KeeperPlugin {
   static final String NAME = "trivet-keeper";
 
-  /** An installed keeper is replaced when this changes, not with every new image. */
+  /**
+   * Must not change: the agent of an earlier release replaces a keeper with another description,
+   * even while one driver hands over to the next.
+   */
   private static final String DESCRIPTION = "Keeps Trivet's mounts across driver restarts, v1";
 
   private static final String PLUGIN = "/plugins/" + NAME;
@@ -27,6 +29,11 @@ final class KeeperPlugin {
   interface Packer {
     /** Returns a tar file with {@code config.json} and {@code rootfs}, which the caller deletes. */
     Path pack(String config) throws IOException;
+  }
+
+  /** A condition that is checked with Docker. */
+  interface Check {
+    boolean passes() throws IOException;
   }
 
   private final DockerEngine engine;
@@ -51,14 +58,20 @@ final class KeeperPlugin {
    * Installs, replaces or enables the plugin as needed. The driver must be running: it has made the
    * plugin's directories, and gives a new keeper its descriptors. It also works without a keeper,
    * so a failure is only reported.
+   *
+   * @param mayReplace whether a driver has all descriptors and is not about to hand them over
+   * @return whether the keeper of this version is running
    */
-  void install() {
+  boolean install(Check mayReplace) {
     if (System.nanoTime() - nextAttemptNanos < 0) {
-      return;
+      return false;
     }
     try {
       Json found = engine.find(PLUGIN + "/json");
-      if (found != null && !found.text("Config", "Description").equals(DESCRIPTION)) {
+      if (found != null && !isCurrent(found)) {
+        if (found.flag("Enabled") && !mayReplace.passes()) {
+          return false;
+        }
         engine.delete(PLUGIN + "?force=1");
         found = null;
       }
@@ -74,13 +87,19 @@ final class KeeperPlugin {
         log.accept("installed the plugin " + NAME);
       }
       backoffNanos = FIRST_BACKOFF.toNanos();
+      return true;
     } catch (IOException e) {
       nextAttemptNanos = System.nanoTime() + backoffNanos;
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
       log.accept(
           "WARNING: failed to install the plugin %s, so mounts end with the driver: %s"
               .formatted(NAME, e.getMessage()));
+      return false;
     }
+  }
+
+  private static boolean isCurrent(Json plugin) {
+    return plugin.texts("Config", "Entrypoint").contains(KeeperFiles.SCRIPT);
   }
 
   private void create() throws IOException {
@@ -98,10 +117,7 @@ final class KeeperPlugin {
         {"description":"%s","documentation":"docs/reference/docker-driver.md",
          "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
          "network":{"type":"none"},
-         "entrypoint":["%s","-Xmx16m","-Xss256k","-XX:+UseSerialGC","-Xint",
-          "-XX:+UseCompactObjectHeaders","-XX:TrimNativeHeapInterval=30000","-XX:SharedArchiveFile=%s",
-          "-XX:+UnlockDiagnosticVMOptions","-XX:ArchiveRelocationMode=0",
-          "-Xmn1m","-XX:-UsePerfData","--enable-native-access=ALL-UNNAMED","-cp","%s","%s",
+         "entrypoint":["%s","%s","--docker",
           "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
          "mounts":[
           {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
@@ -109,10 +125,8 @@ final class KeeperPlugin {
         """
         .formatted(
             DESCRIPTION,
-            KeeperFiles.JAVA,
-            KeeperFiles.CLASS_ARCHIVE,
-            KeeperFiles.CLASS_PATH,
-            Keeper.class.getName(),
+            KeeperFiles.PERL,
+            KeeperFiles.SCRIPT,
             DriverContainer.DRIVER,
             DriverContainer.DRIVER,
             DriverContainer.PLUGINS,

@@ -4,22 +4,17 @@ import dev.trivet.swarm.docker.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 
 /**
- * Checks every few seconds that the driver and its keeper run, that the swarm knows of the driver,
- * and that no container is on a dead mount. It also tells the driver which containers use each
- * volume, and what the cluster needs to check the swarm's services. When the agent itself ends, the
- * driver goes on.
+ * Brings the driver and its keeper to this agent's version, and makes the driver known to the
+ * swarm. When the agent itself ends, the driver goes on.
  *
- * <p>Usage: {@code VolumeAgent ENDPOINTS}. The driver's image is the agent's own.
+ * <p>Usage: {@code VolumeAgent [--until-ready] ENDPOINTS}. The driver's image is the agent's own.
+ * With the option, the JVM exits once nothing is left to do, and {@code deploy/image/agent} starts
+ * it again when that changes. The stack file of 0.1.0 runs it without, so there it stays.
  */
 public final class VolumeAgent {
-  private static final Path SOCKET = Path.of("/var/run/docker.sock");
-
-  /** The longest request is the one that stops the driver. */
-  private static final Duration REQUEST_TIMEOUT =
-      Duration.ofSeconds(DriverContainer.STOP_SECONDS + 30);
+  private static final String UNTIL_READY = "--until-ready";
 
   /** A stopped driver is noticed this soon, because its mounts' sessions are running out. */
   private static final Duration TICK = Duration.ofMillis(500);
@@ -33,14 +28,10 @@ public final class VolumeAgent {
   private final DriverSupervisor driver;
   private final KeeperPlugin keeper;
   private final VolumeUsers users;
-  private final WorkloadFile workloads;
   private String lastMessage = "";
 
   /** Whether the last round found nothing to do. */
   private boolean isSettled;
-
-  /** Whether the last round found a driver of this version running. Read by the survey's thread. */
-  private volatile boolean isDriverCurrent;
 
   /**
    * @param ownContainer the name or id of the container that this agent runs in
@@ -59,37 +50,30 @@ public final class VolumeAgent {
     this.driver = new DriverSupervisor(engine, this::log);
     this.keeper = new KeeperPlugin(engine, packer, this::log);
     this.users = new VolumeUsers(engine, this::log);
-    this.workloads = new WorkloadFile(engine);
   }
 
   /**
-   * Runs until it is stopped.
+   * Runs until it is stopped, or with the option until the driver is ready.
    *
    * @param arguments the client addresses of the nodes
    * @throws IOException when a secret cannot be read
    * @throws InterruptedException never in practice: nothing interrupts the main thread
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    if (arguments.length != 1) {
+    boolean exitsWhenReady = arguments.length > 0 && arguments[0].equals(UNTIL_READY);
+    if (arguments.length != (exitsWhenReady ? 2 : 1)) {
       System.err.println("usage: VolumeAgent HOST:PORT,HOST:PORT,...");
       System.exit(2);
     }
     VolumeAgent agent =
         new VolumeAgent(
-            new DockerEngine(SOCKET, REQUEST_TIMEOUT),
+            DockerEngine.local(),
             // A container's host name is its id, unless it is given another.
             System.getenv().getOrDefault("HOSTNAME", ""),
-            arguments[0],
+            arguments[arguments.length - 1],
             Access.given(System.getenv(), Path.of("/")),
-            KeeperFiles::pack);
-    SurveyFile survey =
-        new SurveyFile(new DockerEngine(SOCKET, REQUEST_TIMEOUT), InstantSource.system());
-    Thread.ofPlatform()
-        .daemon()
-        .name("survey")
-        .start(() -> survey.run(() -> agent.isDriverCurrent));
-    while (true) {
-      agent.look();
+            KeeperFiles.ofImage());
+    while (!(agent.look() && exitsWhenReady)) {
       agent.pause();
     }
   }
@@ -107,36 +91,34 @@ public final class VolumeAgent {
     }
   }
 
-  /** One round. A failed one is reported and tried again: daemons restart. */
-  void look() {
+  /**
+   * One round. A failed one is reported and tried again: daemons restart.
+   *
+   * @return whether the driver and the keeper of this version run, and the driver is announced
+   */
+  boolean look() {
     isSettled = false;
     try {
       DriverContainer wanted = new DriverContainer(ownImage(), endpoints, access);
       DriverSupervisor.State state = driver.reconcile(wanted, keeper.isRunning());
-      isDriverCurrent = state == DriverSupervisor.State.CURRENT;
       // Docker holds up every use of volumes while it waits for a driver that is not listening.
       if (state == DriverSupervisor.State.STARTING || !isAnnounced()) {
         log("the driver is not responding yet");
-        return;
+        return false;
       }
-      users.check();
-      keeper.install();
-      log("the driver runs and is announced" + remark(state) + reportWorkloads(state));
-      isSettled = state != DriverSupervisor.State.HANDING_OVER && !users.hasSuspects();
+      boolean isCurrent = state == DriverSupervisor.State.CURRENT;
+      if (!isCurrent) {
+        // The driver of an earlier release leaves this to its agent.
+        users.check();
+      }
+      boolean hasKeeper = keeper.install(() -> isCurrent && driver.responds());
+      // deploy/image/agent repeats this message.
+      log("the driver runs and is announced" + remark(state));
+      isSettled = isCurrent || (state == DriverSupervisor.State.OUTDATED && !users.hasSuspects());
+      return isCurrent && hasKeeper;
     } catch (IOException e) {
       log("will try again: " + e.getMessage());
-    }
-  }
-
-  /** A failure is only a remark, because volumes work without these names. */
-  private String reportWorkloads(DriverSupervisor.State state) {
-    try {
-      if (state == DriverSupervisor.State.CURRENT) {
-        workloads.update();
-      }
-      return "";
-    } catch (IOException e) {
-      return "; failed to tell it the names of the containers: " + e.getMessage();
+      return false;
     }
   }
 
@@ -185,8 +167,13 @@ public final class VolumeAgent {
   /** A message that repeats the last one is not printed. */
   private void log(String text) {
     if (!text.equals(lastMessage)) {
-      System.out.println("volume-agent: " + text);
+      print(text);
       lastMessage = text;
     }
+  }
+
+  /** The installer and {@code deploy/image/agent} look for the prefix. */
+  static void print(String text) {
+    System.out.println("volume-agent: " + text);
   }
 }

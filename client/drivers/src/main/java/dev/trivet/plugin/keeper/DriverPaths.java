@@ -1,6 +1,5 @@
 package dev.trivet.plugin.keeper;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,15 +34,11 @@ public record DriverPaths(Path socket, Path mounts) {
     return stateDirectory().resolve(".keeper");
   }
 
-  /** Where the agent tells the driver which containers use each volume. */
+  /** No longer used: the driver asks Docker which containers use each volume. */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Path workloadsFile() {
     return stateDirectory().resolve(".workloads");
-  }
-
-  /** Where the agent leaves its report on the server's services, as base64 of gzip. */
-  @Internal
-  public Path surveyFile() {
-    return stateDirectory().resolve(".survey");
   }
 
   /** Only root may enter it, because it holds session ids and leads to the FUSE descriptors. */

@@ -7,7 +7,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The keeper's process. Usage as a Docker plugin: {@code Keeper SOCKET MOUNTS OWN_SOCKET}. */
+/** The keeper as a JVM. Usage as a Docker plugin: {@code Keeper SOCKET MOUNTS OWN_SOCKET}. */
 public final class Keeper {
   private Keeper() {}
 

@@ -4,8 +4,11 @@
  * started.
  *
  * <p>Start reading at {@code Keeper}. {@code DescriptorStore} and {@code StandIn} do its two jobs,
- * and {@code KeeperClient} is the driver's side. A keeper is rarely replaced, so its protocol must
- * not change. It runs with this module's jar alone, so it may use no library.
+ * and {@code KeeperClient} is the driver's side. Drivers and keepers of different releases work
+ * together, so the protocol must not change.
+ *
+ * <p>These classes serve {@code volume-plugin --keeper}, which needs nothing but Java. The image
+ * runs {@code deploy/image/keeper} instead, which does the same in a tenth of the memory.
  */
 @NullMarked
 package dev.trivet.plugin.keeper;

@@ -1,15 +1,17 @@
 package dev.trivet.plugin.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.proto.log.DescribeSession;
+import dev.trivet.proto.log.Workload;
+import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,10 +85,46 @@ final class VolumeAgentTest {
             "POST " + DRIVER + "/update",
             "POST " + DRIVER + "/rename?name=trivet-volume-driver-previous",
             "POST /containers/create?name=trivet-volume-driver",
-            "POST " + DRIVER + "/start",
+            "POST " + DRIVER + "/start");
+  }
+
+  /** Between two drivers, only the keeper has the descriptors. */
+  @Test
+  void anOlderKeeperIsReplacedOnlyWhileTheNewDriverServes() {
+    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:[java]}}");
+    tellOfCurrentDriver();
+    engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
+    engine.tells("/containers/json", IN_USE);
+    assertThat(agent.look()).isFalse();
+
+    engine.tells(DRIVER + "-previous/json", "{State:{Running:false}}");
+    engine.tells(VOLUMES, UNUSED.replace("null", "[\"list trivet: connection refused\"]"));
+    assertThat(agent.look()).isFalse();
+    assertThat(changes()).noneMatch(change -> change.contains("/plugins"));
+
+    engine.tells(VOLUMES, UNUSED);
+    assertThat(agent.look()).isTrue();
+    assertThat(changes())
+        .endsWith(
             "DELETE /plugins/trivet-keeper?force=1",
             "POST /plugins/create?name=trivet-keeper",
             "POST /plugins/trivet-keeper/enable?timeout=0");
+  }
+
+  @Test
+  void nothingIsLeftToDoWhenTheDriverAndTheKeeperAreCurrent() {
+    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:['" + KeeperFiles.SCRIPT + "']}}");
+    tellOfCurrentDriver();
+
+    assertThat(agent.look()).isTrue();
+    assertThat(changes()).isEmpty();
+  }
+
+  private void tellOfCurrentDriver() {
+    engine.tells(
+        DRIVER + "/json",
+        "{State:{Running:true},Config:{Labels:{dev.trivet.driver:'%s'}}}"
+            .formatted(new DriverContainer(IMAGE, "n1:2379", Access.free()).label()));
   }
 
   @Test
@@ -95,12 +133,14 @@ final class VolumeAgentTest {
     engine.delayResponse("/plugins/create?name=trivet-keeper", timeout.plusSeconds(1));
     List<String> log = new ArrayList<>();
 
-    new KeeperPlugin(
-            new DockerEngine(folder.resolve("docker.sock"), timeout),
-            config -> Files.writeString(folder.resolve("plugin.tar"), config),
-            log::add)
-        .install();
+    boolean isInstalled =
+        new KeeperPlugin(
+                new DockerEngine(folder.resolve("docker.sock"), timeout),
+                config -> Files.writeString(folder.resolve("plugin.tar"), config),
+                log::add)
+            .install(() -> true);
 
+    assertThat(isInstalled).isTrue();
     assertThat(log).containsExactly("installing the plugin trivet-keeper");
     assertThat(changes()).endsWith("POST /plugins/trivet-keeper/enable?timeout=0");
   }
@@ -168,24 +208,31 @@ final class VolumeAgentTest {
          {Names:["/web.1/link","/cron"],Labels:{com.docker.compose.project:"$(a)'%%s",
           com.docker.compose.service:job},%s}]"""
             .formatted(mounts, mounts));
-    engine.tells(DRIVER + "/exec", "{Id:e}");
-    engine.tells("/exec/e/json", "{ExitCode:2}");
-    WorkloadFile workloads = new WorkloadFile(docker());
+    List<DescribeSession> sent = new ArrayList<>();
+    WorkloadReporter workloads =
+        new WorkloadReporter(
+            docker(),
+            () -> Map.of("v", 7L),
+            description -> {
+              sent.add(description);
+              if (sent.size() == 1) {
+                throw Status.UNAVAILABLE.asRuntimeException();
+              }
+            });
 
-    assertThatIOException().isThrownBy(workloads::update);
-    engine.tells("/exec/e/json", "{ExitCode:0}");
-    workloads.update();
-    workloads.update();
+    assertThat(workloads.report()).isFalse();
+    assertThat(workloads.report()).isTrue();
+    assertThat(workloads.report()).isTrue();
+    engine.tells("/containers/json", "[]");
+    assertThat(workloads.report()).isTrue();
 
-    assertThat(changes()).filteredOn("POST /exec/e/start"::equals).hasSize(2);
-    Json request = Json.parse(engine.asked().getFirst().split(" ", 3)[2]);
-    assertThat(request.list("Cmd"))
-        .extracting(argument -> argument.text())
-        .endsWith(
-            "/run/docker/plugins/trivet.sock.state/.workloads",
-            """
-        {"v":{"workloads":[{"service":"$(a)'%s-job","container":"cron"},\
-        {"service":"web","container":"web.1"}]}}""");
+    DescribeSession unused = DescribeSession.newBuilder().setSessionId(7).build();
+    DescribeSession used =
+        unused.toBuilder()
+            .addWorkloads(Workload.newBuilder().setService("$(a)'%s-job").setContainer("cron"))
+            .addWorkloads(Workload.newBuilder().setService("web").setContainer("web.1"))
+            .build();
+    assertThat(sent).containsExactly(used, used, unused);
   }
 
   private void tellOfContainer(String labels, String options, String status) {

@@ -1,0 +1,108 @@
+package dev.trivet.plugin.agent;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.internal.Internal;
+import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.internal.services.ServicesGrpc;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The work that a driver does for the agent that started it. Each task has its own thread, because
+ * a cluster or a swarm without a leader keeps requests waiting.
+ */
+@Internal
+public final class ServerWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(4);
+  private static final Duration SUSPECT_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration INTERVAL_AFTER_FAILURE = Duration.ofSeconds(30);
+  private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(30);
+
+  private interface Round {
+    /** Returns the time until the next round. */
+    Duration run() throws IOException;
+  }
+
+  private final List<Thread> threads;
+
+  private ServerWatch(List<Thread> threads) {
+    this.threads = threads;
+  }
+
+  /** Starts watching the containers and services of this server. */
+  public static ServerWatch start(VolumePlugin plugin) {
+    return start(plugin, DockerEngine::local);
+  }
+
+  /** Each thread gets a client of its own from {@code docker}. */
+  static ServerWatch start(VolumePlugin plugin, Supplier<DockerEngine> docker) {
+    // The agent copies these messages from the driver's standard output to its own.
+    VolumeUsers users = new VolumeUsers(docker.get(), VolumeAgent::print);
+    var volumes = VolumesGrpc.newBlockingStub(plugin.channel());
+    WorkloadReporter workloads =
+        new WorkloadReporter(
+            docker.get(),
+            plugin::sessionIds,
+            description -> volumes.withDeadlineAfter(CLUSTER_TIMEOUT).describeSession(description));
+    var services = ServicesGrpc.newBlockingStub(plugin.channel());
+    SurveyReporter surveys =
+        new SurveyReporter(
+            docker.get(),
+            plugin::awaitedVolumes,
+            report -> services.withDeadlineAfter(CLUSTER_TIMEOUT).report(report),
+            InstantSource.system());
+    return new ServerWatch(
+        List.of(
+            repeat(
+                "container-check",
+                () -> {
+                  users.check();
+                  return users.hasSuspects() ? SUSPECT_INTERVAL : CHECK_INTERVAL;
+                }),
+            repeat(
+                "workload-reporter",
+                () -> workloads.report() ? CHECK_INTERVAL : INTERVAL_AFTER_FAILURE),
+            repeat(
+                "survey-reporter",
+                () -> surveys.report() ? SurveyReporter.INTERVAL : INTERVAL_AFTER_FAILURE)));
+  }
+
+  private static Thread repeat(String task, Round round) {
+    return Thread.ofVirtual().name(task).start(() -> repeatUntilInterrupted(task, round));
+  }
+
+  /** A failure is logged unless it repeats the last one. */
+  private static void repeatUntilInterrupted(String task, Round round) {
+    String lastFailure = "";
+    try {
+      while (true) {
+        Duration pause = CHECK_INTERVAL;
+        try {
+          pause = round.run();
+          lastFailure = "";
+        } catch (IOException | RuntimeException e) {
+          if (!Thread.currentThread().isInterrupted() && !lastFailure.equals(e.toString())) {
+            LOG.warn(getMarker("ServerWatch.failed"), "{} will retry: {}", task, e.toString());
+          }
+          lastFailure = e.toString();
+        }
+        Thread.sleep(pause);
+      }
+    } catch (InterruptedException _) {
+      // The driver is stopping.
+    }
+  }
+
+  @Override
+  public void close() {
+    threads.forEach(Thread::interrupt);
+  }
+}
