@@ -58,6 +58,12 @@
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>
+      <artifactId>trivet-docker</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
       <artifactId>trivet-proto</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

@@ -14,6 +14,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.upgrade.PublicTypes;
 import java.util.Map;
 import java.util.Set;
@@ -57,8 +59,7 @@ final class ArchitectureTest {
           .that()
           .doNotHaveSimpleName("TaskLogs")
           .should()
-          .callMethod(
-              "dev.trivet.swarm.docker.SwarmApi", "log", "dev.trivet.swarm.docker.Task", "int")
+          .callMethod(SwarmApi.class, "log", Task.class, int.class)
           .because("swarm's log broker can lose a healthy server");
 
   @ArchTest

@@ -10,6 +10,8 @@ import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.ServerSurvey;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -122,8 +124,7 @@ final class FakeSwarm implements AutoCloseable {
 
   ServerReport survey(int server) {
     try (Daemon daemon = new Daemon(new DaemonAddress.Unix(socket))) {
-      return requireNonNull(
-              ServerSurvey.of(path -> daemon.require("GET", "/" + server + path, null)))
+      return requireNonNull(ServerSurvey.of(new DockerApi(daemon, "/" + server)))
           .setAgentStartedMillis(AGENTS_STARTED.toEpochMilli())
           .build();
     }
@@ -138,7 +139,7 @@ final class FakeSwarm implements AutoCloseable {
           if (line.startsWith("GET ")) {
             path = line.split("[ ?]", -1)[1];
           } else if (line.isEmpty()) {
-            String body = respond(path).toString();
+            String body = PartialResponses.complete(path.substring(2), respond(path)).toString();
             String head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.getBytes(UTF_8).length;
             Channels.newOutputStream(client).write((head + "\r\n\r\n" + body).getBytes(UTF_8));
           }

@@ -3,9 +3,8 @@ package dev.trivet.swarm;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.DataDirectory;
@@ -156,7 +155,7 @@ public final class NodeAddition {
     new SwarmSetup(session)
         .labelData(
             server, disk.map(own -> own.directory().path()).orElse(Deployment.volumeName(number)));
-    Consumer<Service> certificate = _ -> {};
+    Consumer<ServiceEditor> certificate = _ -> {};
     if (issued != null) {
       Secrets secrets = new Secrets(session);
       Secrets.Pair pair = Secrets.nextPair(deployment.secrets());
@@ -179,8 +178,8 @@ public final class NodeAddition {
       String host,
       Image image,
       @Nullable DataDirectory directory,
-      Consumer<Service> certificate) {
-    Service service = serviceFor(number, host, Deployment.read(session.swarm()));
+      Consumer<ServiceEditor> certificate) {
+    ServiceEditor service = serviceFor(number, host, Deployment.read(session.swarm()));
     service.setImage(image.name(), image.reference());
     if (directory != null) {
       DataDirectory.setSource(service, directory.path());
@@ -190,24 +189,25 @@ public final class NodeAddition {
         .progress()
         .change(
             "deploy %s on %s".formatted(Deployment.memberName(number), host),
-            () -> session.swarm().create(service.json().at("Spec")));
+            () -> session.swarm().create(service.json()));
   }
 
-  static Service serviceFor(int number, String host, Deployment deployment) {
-    Service service = new Service(deployment.node(1).json().copy());
-    Json spec = service.json().at("Spec").put("Name", Deployment.serviceName(number));
-    spec.child("Mode", "Replicated").put("Replicas", 1);
-    spec.child("TaskTemplate", "Placement")
-        .put("Constraints", List.of("node.labels." + Deployment.LABEL + " == " + number));
-    spec.list("TaskTemplate", "Networks")
+  static ServiceEditor serviceFor(int number, String host, Deployment deployment) {
+    ServiceEditor service = deployment.node(1).spec().edit();
+    service.json().put("Name", Deployment.serviceName(number));
+    service.setReplicas(1);
+    service.setConstraints(List.of("node.labels." + Deployment.LABEL + " == " + number));
+    service
+        .json()
+        .list("TaskTemplate", "Networks")
         .forEach(network -> network.put("Aliases", List.of("node-" + number)));
-    service.container().list("Mounts").stream()
-        .filter(mount -> mount.text("Source").equals(Deployment.volumeName(1)))
+    service
+        .mounts(mount -> mount.source().equals(Deployment.volumeName(1)))
         .forEach(mount -> mount.put("Source", Deployment.volumeName(number)));
-    if (DataDirectory.of(service).isPresent()) {
+    if (DataDirectory.of(deployment.node(1)).isPresent()) {
       DataDirectory.setSource(service, Deployment.volumeName(number));
     }
-    spec.child("Labels").remove(DataDirectory.MOVED_FROM_LABEL);
+    service.removeLabel(DataDirectory.MOVED_FROM_LABEL);
     service.setVariable("TRIVET_NAME", Deployment.memberName(number));
     service.setVariable("TRIVET_HOST", host);
     service.setVariable("TRIVET_INITIAL", ServerReplacement.initialMembers(firstHosts(deployment)));

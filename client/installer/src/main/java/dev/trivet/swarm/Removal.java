@@ -3,9 +3,11 @@ package dev.trivet.swarm;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.internal.DataDisk;
 import dev.trivet.swarm.internal.Deployment;
@@ -116,32 +118,22 @@ public final class Removal {
   private void requireUnused(Map<Server, Daemon> daemons) {
     List<String> users = new ArrayList<>();
     for (Service service : session.swarm().services()) {
-      if (service.container().list("Mounts").stream()
-          .anyMatch(
-              mount ->
-                  mount.text("VolumeOptions", "DriverConfig", "Name").equals(Deployment.DRIVER))) {
+      if (service.container().mounts().stream()
+          .anyMatch(mount -> mount.driver().equals(Deployment.DRIVER))) {
         users.add("the service " + service.name());
       }
     }
     daemons.forEach(
-        (server, daemon) ->
-            daemon.get("/containers/json").list().stream()
-                .filter(
-                    container ->
-                        container.list("Mounts").stream()
-                            .anyMatch(mount -> mount.text("Driver").equals(Deployment.DRIVER)))
-                .filter(
-                    container ->
-                        !users.contains(
-                            "the service "
-                                + container.text("Labels", "com.docker.swarm.service.name")))
-                .forEach(
-                    container ->
-                        users.add(
-                            "the container %s on %s"
-                                .formatted(
-                                    String.join("", container.texts("Names")).replace("/", ""),
-                                    server))));
+        (server, daemon) -> {
+          for (ContainerSummary container : new DockerApi(daemon).containers(DockerApi.ALL)) {
+            String service = container.label(ContainerSummary.SERVICE_NAME_LABEL);
+            if (container.mounts().stream()
+                    .anyMatch(mount -> mount.driver().equals(Deployment.DRIVER))
+                && !users.contains("the service " + service)) {
+              users.add("the container %s on %s".formatted(container.name(), server));
+            }
+          }
+        });
     if (!users.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
           "Trivet's volumes are in use by " + String.join(", ", users) + "; remove them first");
@@ -150,30 +142,26 @@ public final class Removal {
 
   /** Waits for the containers too: a live agent would start the driver again. */
   private void removeStack(String stack, Collection<Daemon> daemons) {
-    String filter = "?" + Daemon.filter("label", Stack.LABEL + "=" + stack);
+    String filter = Daemon.filter("label", Stack.LABEL + "=" + stack);
     progress.change(
         "remove the stack " + stack,
         () -> {
           session
-              .manager()
-              .get("/services" + filter)
-              .list()
-              .forEach(service -> session.manager().delete("/services/" + service.text("ID")));
+              .swarm()
+              .services(filter)
+              .forEach(service -> session.manager().delete("/services/" + service.id()));
           progress.await("its containers are gone", () -> removeStopped(filter, daemons));
           progress.await(
               "its networks and configs are gone",
               () -> {
                 session
-                    .manager()
-                    .get("/networks" + filter)
-                    .list()
-                    .forEach(
-                        network -> session.manager().delete("/networks/" + network.text("Id")));
+                    .docker()
+                    .networks(filter)
+                    .forEach(network -> session.manager().delete("/networks/" + network.id()));
                 session
-                    .manager()
-                    .get("/configs" + filter)
-                    .list()
-                    .forEach(config -> session.manager().delete("/configs/" + config.text("ID")));
+                    .swarm()
+                    .configs(filter)
+                    .forEach(config -> session.manager().delete("/configs/" + config.id()));
                 return List.of();
               });
         });
@@ -186,13 +174,10 @@ public final class Removal {
   private static List<String> removeStopped(String filter, Collection<Daemon> daemons) {
     List<String> remaining = new ArrayList<>();
     for (Daemon daemon : daemons) {
-      for (Json container : daemon.get("/containers/json" + filter + "&all=1").list()) {
-        String state = container.text("State");
-        if (state.equals("running")
-            || !daemon
-                .send("DELETE", "/containers/" + container.text("Id") + "?v=1", null)
-                .isOk()) {
-          remaining.add(String.join("", container.texts("Names")) + " is " + state);
+      for (ContainerSummary container : new DockerApi(daemon).containers(filter + "&all=1")) {
+        if (container.isRunning()
+            || !daemon.send("DELETE", "/containers/" + container.id() + "?v=1", null).isOk()) {
+          remaining.add(String.join("", container.names()) + " is " + container.state());
         }
       }
     }
@@ -205,7 +190,7 @@ public final class Removal {
     }
     HelperTask.removeAbandoned(session);
     for (String filter : HelperTask.CONTAINER_FILTERS) {
-      progress.await("the helper containers are gone", () -> removeStopped("?" + filter, daemons));
+      progress.await("the helper containers are gone", () -> removeStopped(filter, daemons));
     }
   }
 
@@ -223,9 +208,9 @@ public final class Removal {
     daemons.forEach(
         (server, daemon) -> {
           // Only the local driver is asked: Docker would wait for the one that was just removed.
-          for (Json volume :
-              daemon.get("/volumes?" + Daemon.filter("driver", "local")).list("Volumes")) {
-            String name = volume.text("Name");
+          for (DockerVolume volume :
+              new DockerApi(daemon).volumes(Daemon.filter("driver", "local")).volumes()) {
+            String name = volume.name();
             if (name.matches(Deployment.STACK + "_data-" + Deployment.NUMBER)) {
               progress.change(
                   "delete the volume " + name + " on " + server,

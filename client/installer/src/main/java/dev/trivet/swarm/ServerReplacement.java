@@ -4,8 +4,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.ClientConfiguration;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
@@ -192,7 +192,7 @@ public final class ServerReplacement {
       Server server,
       List<String> hosts,
       CertificateAuthority.@Nullable Issued issued) {
-    Consumer<Service> change =
+    Consumer<ServiceEditor> change =
         service -> {
           service.setVariable("TRIVET_HOST", server.address());
           service.setVariable("TRIVET_INITIAL", initialMembers(hosts));
@@ -203,7 +203,7 @@ public final class ServerReplacement {
       secrets.store(pair, () -> issued);
       change = change.andThen(secrets.using(pair));
     }
-    Consumer<Service> complete = change;
+    Consumer<ServiceEditor> complete = change;
     return () -> session.swarm().update(Deployment.serviceName(number), complete);
   }
 
@@ -267,16 +267,13 @@ public final class ServerReplacement {
   /** The endpoints are the agent's last argument. */
   private void updateDrivers(List<String> hosts, Server added) {
     List<String> arguments =
-        new ArrayList<>(session.swarm().service(Deployment.AGENT).container().texts("Args"));
+        new ArrayList<>(session.swarm().service(Deployment.AGENT).container().arguments());
     String endpoints = Deployment.endpointsOf(hosts);
     if (!arguments.isEmpty() && !arguments.getLast().equals(endpoints)) {
       arguments.set(arguments.size() - 1, endpoints);
       progress.change(
           "give the volume drivers the new address",
-          () ->
-              session
-                  .swarm()
-                  .update(Deployment.AGENT, agent -> agent.container().put("Args", arguments)));
+          () -> session.swarm().update(Deployment.AGENT, agent -> agent.setArguments(arguments)));
     }
     new Drivers(session)
         .await(server -> hosts.contains(server.address()) || Placement.isSame(server, added));

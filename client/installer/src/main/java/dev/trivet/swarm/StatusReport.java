@@ -5,9 +5,9 @@ import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.internal.services.ServicesCheck;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.DataDirectory;
@@ -202,7 +202,7 @@ public record StatusReport(
       problems.add(
           "the server of %s is '%s'; if it is lost, run 'trivet swarm replace-server %s SERVER'"
               .formatted(name, servers.getFirst().state(), name));
-    } else if (service.json().has("Spec", "Labels", DataDirectory.MOVED_FROM_LABEL)) {
+    } else if (service.spec().hasLabel(DataDirectory.MOVED_FROM_LABEL)) {
       problems.add(
           "the move of %s's data is unfinished; if it was interrupted, run 'trivet swarm move-data' again"
               .formatted(name));

@@ -2,7 +2,8 @@ package dev.trivet.swarm;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.Deployment;
@@ -53,7 +54,7 @@ public final class Upgrade {
       preflight.require(deployment.usableServers(), List.of());
       Image image = preflight.retain(deployment.usableServers());
       Heartbeat.raise(session);
-      Consumer<Service> change = service -> service.setImage(image.name(), image.reference());
+      Consumer<ServiceEditor> change = service -> service.setImage(image.name(), image.reference());
       try {
         nodes.roll("with " + image, change);
         if (deployment.agent() != null) {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Server;
@@ -40,27 +42,32 @@ final class NodeAdditionTest {
     new StackFiles(Path.of("../../deploy"))
         .nodes("trivet", false, variables)
         .services(Map.of("trivet-node-1", "a", "trivet-secret-1", "b"))
-        .forEach(
-            spec ->
-                services.put(services.size() + 1, new Service(Json.object().put("Spec", spec))));
+        .forEach(spec -> services.put(services.size() + 1, PartialResponses.serviceWithSpec(spec)));
   }
 
   @Test
   void aCopiedServiceIsWhatTheStackFileGivesThatNode() {
-    assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment)).isEqualTo(deployment.node(2));
+    assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment))
+        .isEqualTo(deployment.node(2).spec().edit());
   }
 
   @Test
   void aCopiedServiceDoesNotUseTheFirstNodesDirectory() {
-    DataDirectory.setSource(deployment.node(1), "/mnt/data/trivet-n1");
+    ServiceEditor first = deployment.node(1).spec().edit();
+    DataDirectory.setSource(first, "/mnt/data/trivet-n1");
+    services.put(1, PartialResponses.serviceWithSpec(first.json()));
 
-    assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment)).isEqualTo(deployment.node(2));
+    assertThat(NodeAddition.serviceFor(2, "10.0.0.2", deployment))
+        .isEqualTo(deployment.node(2).spec().edit());
   }
 
   @Test
   void anInterruptedAdditionKeepsItsNumber() {
     Server server = join("10.0.0.9", Map.of());
-    services.put(4, NodeAddition.serviceFor(4, server.address(), deployment));
+    services.put(
+        4,
+        PartialResponses.serviceWithSpec(
+            NodeAddition.serviceFor(4, server.address(), deployment).json()));
 
     assertThat(NodeAddition.numberFor(server, deployment, STATUS)).isEqualTo(4);
     assertThat(NodeAddition.numberFor(new Server("10.0.0.8", null), deployment, STATUS))
@@ -95,7 +102,7 @@ final class NodeAdditionTest {
 
   private Server join(String address, Map<String, String> labels) {
     servers.add(
-        new SwarmNode(
+        PartialResponses.node(
             Json.object()
                 .put("ID", address)
                 .put("Status", Map.of("Addr", address, "State", "ready"))

@@ -200,7 +200,7 @@ final class LostLogsIT {
                     .put(
                         "Command", List.of(HelperTask.BUSYBOX, "sh", "-c", "echo no disk; exit 3"));
                 // Or the swarm would stop replacing the task after its first failure.
-                node.json().child("Spec", "UpdateConfig").put("FailureAction", "continue");
+                node.json().child("UpdateConfig").put("FailureAction", "continue");
               });
 
       try (ClusterConnection cluster =

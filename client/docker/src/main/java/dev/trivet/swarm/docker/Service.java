@@ -2,7 +2,13 @@ package dev.trivet.swarm.docker;
 
 import java.util.stream.Stream;
 
-/** A swarm service. The setters change only this copy; {@link SwarmApi#update} stores them. */
+/**
+ * A swarm service. The setters change only this copy; {@link SwarmApi#update} stores them.
+ *
+ * @deprecated Trivet uses the class of the same name in {@code internal.api}, which checks the
+ *     responses.
+ */
+@Deprecated
 public record Service(Json json) {
   /** The label in which {@code docker stack deploy} keeps the image's name as it was given. */
   public static final String IMAGE_LABEL = "com.docker.stack.image";

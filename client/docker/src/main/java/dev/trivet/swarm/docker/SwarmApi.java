@@ -12,7 +12,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** The calls that need a swarm manager. */
+/**
+ * The calls that need a swarm manager.
+ *
+ * @deprecated Trivet uses the class of the same name in {@code internal.api}, which checks the
+ *     responses.
+ */
+@Deprecated
 public final class SwarmApi {
   private static final int UPDATE_ATTEMPTS = 10;
   private static final Duration LOG_TIMEOUT = Duration.ofSeconds(15);

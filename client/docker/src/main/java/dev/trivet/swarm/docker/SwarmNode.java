@@ -1,6 +1,12 @@
 package dev.trivet.swarm.docker;
 
-/** A server, as the swarm describes it. */
+/**
+ * A server, as the swarm describes it.
+ *
+ * @deprecated Trivet uses the class of the same name in {@code internal.api}, which checks the
+ *     responses.
+ */
+@Deprecated
 public record SwarmNode(Json json) {
   public String id() {
     return json.text("ID");

@@ -2,7 +2,13 @@ package dev.trivet.swarm.docker;
 
 import java.util.Set;
 
-/** One attempt to run a service's container. */
+/**
+ * One attempt to run a service's container.
+ *
+ * @deprecated Trivet uses the class of the same name in {@code internal.api}, which checks the
+ *     responses.
+ */
+@Deprecated
 public record Task(Json json) {
   public String id() {
     return json.text("ID");

@@ -4,19 +4,25 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
+import dev.trivet.swarm.docker.internal.api.DockerPlugin;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's requests to its local daemon. Each names an API version, has a connection of its own,
- * and throws {@link IOException} with the daemon's message if it fails.
+ * The agent's requests to its local daemon. Each names an API version, and each method has a
+ * connection of its own and throws {@link IOException} with the daemon's message if it fails.
  */
 final class DockerEngine {
   /** Of Docker 20.10. If a daemon no longer supports it, the daemon's oldest version is used. */
@@ -46,18 +52,25 @@ final class DockerEngine {
     return new DockerEngine(SOCKET, TIMEOUT);
   }
 
-  Json get(String path) throws IOException {
-    return call(path, daemon::get);
+  /** Sends the requests of one function, whose result must not be null. */
+  <T> T read(Function<DockerApi, T> requests) throws IOException {
+    return call("", version -> requests.apply(new DockerApi(daemon, version)));
   }
 
-  /** The response to a GET request, not yet parsed. */
-  Daemon.Reply fetch(String path) throws IOException {
-    return call(path, url -> daemon.require("GET", url, null));
+  List<ContainerSummary> runningContainers() throws IOException {
+    return read(docker -> docker.containers(DockerApi.ALL));
   }
 
-  /** Null if the object does not exist. */
-  @Nullable Json find(String path) throws IOException {
-    return call(path, url -> Optional.ofNullable(daemon.find(url))).orElse(null);
+  @Nullable DockerContainer findContainer(String name) throws IOException {
+    return read(docker -> Optional.ofNullable(docker.findContainer(name))).orElse(null);
+  }
+
+  @Nullable DockerVolume findVolume(String name) throws IOException {
+    return read(docker -> Optional.ofNullable(docker.findVolume(name))).orElse(null);
+  }
+
+  @Nullable DockerPlugin findPlugin(String name) throws IOException {
+    return read(docker -> Optional.ofNullable(docker.findPlugin(name))).orElse(null);
   }
 
   void post(String path, String json) throws IOException {
@@ -84,7 +97,7 @@ final class DockerEngine {
   private <T> T call(String path, Function<String, T> request) throws IOException {
     try (daemon) {
       if (prefix.isEmpty()) {
-        String oldest = daemon.get("/version").text("MinAPIVersion");
+        String oldest = new DockerApi(daemon).oldestApiVersion();
         int minor = oldest.matches("1\\.[0-9]{1,4}") ? Integer.parseInt(oldest.substring(2)) : 0;
         prefix = "/v1." + Math.max(MINOR_VERSION, minor);
       }

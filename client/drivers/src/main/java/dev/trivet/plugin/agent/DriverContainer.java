@@ -4,6 +4,7 @@ import dev.trivet.client.Endpoints;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -78,12 +79,12 @@ record DriverContainer(String image, String endpoints, Access access) {
   }
 
   /** Whether an inspected container was made from these settings. */
-  boolean describes(Json container) {
-    return container.text("Config", "Labels", LABEL).equals(label());
+  boolean describes(DockerContainer container) {
+    return container.label(LABEL).equals(label());
   }
 
-  static boolean canHandOver(Json container) {
-    return container.text("Config", "Labels", HANDOVER_LABEL).equals("1");
+  static boolean canHandOver(DockerContainer container) {
+    return container.label(HANDOVER_LABEL).equals("1");
   }
 
   String label() {

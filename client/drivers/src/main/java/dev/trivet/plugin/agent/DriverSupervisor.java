@@ -1,6 +1,7 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -31,8 +32,8 @@ final class DriverSupervisor {
   private static final String PREVIOUS = "/containers/" + PREVIOUS_NAME;
 
   /** Asks only this driver, so that a warning is about it. */
-  private static final String VOLUMES =
-      "/volumes?filters=%7B%22driver%22:%5B%22" + DriverContainer.DRIVER + "%22%5D%7D";
+  private static final String OWN_VOLUMES =
+      "filters=%7B%22driver%22:%5B%22" + DriverContainer.DRIVER + "%22%5D%7D";
 
   private final DockerEngine engine;
   private final Consumer<String> log;
@@ -44,8 +45,8 @@ final class DriverSupervisor {
 
   /** Whether the driver's container is running. One cheap request. */
   boolean isRunning() throws IOException {
-    Json found = engine.find(DRIVER + "/json");
-    return found != null && found.flag("State", "Running");
+    DockerContainer found = engine.findContainer(DriverContainer.NAME);
+    return found != null && found.state().isRunning();
   }
 
   /**
@@ -54,14 +55,14 @@ final class DriverSupervisor {
    * @param hasKeeper whether the keeper is running
    */
   State reconcile(DriverContainer wanted, boolean hasKeeper) throws IOException {
-    Json previous = engine.find(PREVIOUS + "/json");
+    DockerContainer previous = engine.findContainer(PREVIOUS_NAME);
     boolean isPreviousServing = isSteady(previous);
     if (previous != null && !isPreviousServing) {
       engine.delete(PREVIOUS + "?force=1&v=1");
     }
-    Json found = engine.find(DRIVER + "/json");
+    DockerContainer found = engine.findContainer(DriverContainer.NAME);
     if (found != null && wanted.describes(found)) {
-      if (!found.flag("State", "Running")) {
+      if (!found.state().isRunning()) {
         start(wanted);
       }
       return isPreviousServing
@@ -93,14 +94,16 @@ final class DriverSupervisor {
    * descriptors.
    */
   boolean responds() throws IOException {
-    return engine.get(VOLUMES).list("Warnings").isEmpty();
+    return ownVolumes().warnings().isEmpty();
+  }
+
+  private DockerVolume.Listing ownVolumes() throws IOException {
+    return engine.read(docker -> docker.volumes(OWN_VOLUMES));
   }
 
   /** A container that keeps crashing does not serve any mount. */
-  private static boolean isSteady(@Nullable Json container) {
-    return container != null
-        && container.flag("State", "Running")
-        && !container.flag("State", "Restarting");
+  private static boolean isSteady(@Nullable DockerContainer container) {
+    return container != null && container.state().isSteady();
   }
 
   /** Secrets are copied before each start, because the agent may have died after the create. */
@@ -113,13 +116,13 @@ final class DriverSupervisor {
 
   /** Only the driver knows of a container that is just starting: its volumes are mounted. */
   private boolean areVolumesInUse() throws IOException {
-    if (engine.get("/containers/json").list().stream()
-        .anyMatch(container -> !VolumeUsers.volumesOf(container).isEmpty())) {
+    if (engine.runningContainers().stream()
+        .anyMatch(container -> !VolumeUsers.volumesOf(container.mounts()).isEmpty())) {
       return true;
     }
-    Json volumes = engine.get(VOLUMES);
+    DockerVolume.Listing listing = ownVolumes();
     // If the driver cannot respond, Docker warns and lists what it remembers.
-    return volumes.list("Warnings").isEmpty()
-        && volumes.list("Volumes").stream().anyMatch(each -> !each.text("Mountpoint").isEmpty());
+    return listing.warnings().isEmpty()
+        && listing.volumes().stream().anyMatch(each -> !each.mountpoint().isEmpty());
   }
 }

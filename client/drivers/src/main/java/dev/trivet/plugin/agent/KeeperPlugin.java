@@ -1,6 +1,6 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerPlugin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,8 +50,8 @@ final class KeeperPlugin {
 
   /** Whether a keeper of any version is running. */
   boolean isRunning() throws IOException {
-    Json found = engine.find(PLUGIN + "/json");
-    return found != null && found.flag("Enabled");
+    DockerPlugin found = engine.findPlugin(NAME);
+    return found != null && found.isEnabled();
   }
 
   /**
@@ -67,9 +67,9 @@ final class KeeperPlugin {
       return false;
     }
     try {
-      Json found = engine.find(PLUGIN + "/json");
+      DockerPlugin found = engine.findPlugin(NAME);
       if (found != null && !isCurrent(found)) {
-        if (found.flag("Enabled") && !mayReplace.passes()) {
+        if (found.isEnabled() && !mayReplace.passes()) {
           return false;
         }
         engine.delete(PLUGIN + "?force=1");
@@ -79,7 +79,7 @@ final class KeeperPlugin {
         log.accept("installing the plugin " + NAME);
         create();
       }
-      if (found == null || !found.flag("Enabled")) {
+      if (found == null || !found.isEnabled()) {
         engine.post(PLUGIN + "/enable?timeout=0", "");
       }
       if (backoffNanos > FIRST_BACKOFF.toNanos()) {
@@ -98,8 +98,8 @@ final class KeeperPlugin {
     }
   }
 
-  private static boolean isCurrent(Json plugin) {
-    return plugin.texts("Config", "Entrypoint").contains(KeeperFiles.SCRIPT);
+  private static boolean isCurrent(DockerPlugin plugin) {
+    return plugin.entrypoint().contains(KeeperFiles.SCRIPT);
   }
 
   private void create() throws IOException {

@@ -4,7 +4,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.internal.services.ServerReport;
-import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.internal.ServerSurvey;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +73,7 @@ final class SurveyReporter {
     if (hasPassed(SURVEY_INTERVAL, surveyedAt)) {
       surveyedAt = clock.instant();
       survey = null;
-      ServerReport.Builder found = ServerSurvey.of(this::fetch);
+      ServerReport.Builder found = askDocker();
       survey = found == null ? null : found.setAgentStartedMillis(started.toEpochMilli()).build();
     }
     if (survey == null) {
@@ -107,9 +107,9 @@ final class SurveyReporter {
     }
   }
 
-  private Daemon.Reply fetch(String path) {
+  private ServerReport.@Nullable Builder askDocker() {
     try {
-      return engine.fetch(path);
+      return engine.read(docker -> Optional.ofNullable(ServerSurvey.of(docker))).orElse(null);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }

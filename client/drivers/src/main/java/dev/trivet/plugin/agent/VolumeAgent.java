@@ -1,6 +1,7 @@
 package dev.trivet.plugin.agent;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -140,7 +141,7 @@ public final class VolumeAgent {
    * and leaves no name by which Docker would find it.
    */
   private String ownImage() throws IOException {
-    String image = engine.get("/containers/" + ownContainer + "/json").text("Image");
+    String image = engine.read(docker -> docker.container(ownContainer)).imageId();
     if (image.isEmpty()) {
       throw new IOException("Docker names no image of container " + ownContainer);
     }
@@ -152,16 +153,15 @@ public final class VolumeAgent {
    * only after its first use, such as a listing of the volumes.
    */
   private boolean isAnnounced() throws IOException {
-    if (knowsDriver(engine.get("/info"))) {
+    if (knowsDriver(engine.read(DockerApi::info))) {
       return true;
     }
-    var _ = engine.get("/volumes");
-    return knowsDriver(engine.get("/info"));
+    var _ = engine.read(docker -> docker.volumes(DockerApi.ALL));
+    return knowsDriver(engine.read(DockerApi::info));
   }
 
-  static boolean knowsDriver(Json info) {
-    return info.list("Plugins", "Volume").stream()
-        .anyMatch(name -> name.text().equals(DriverContainer.DRIVER));
+  static boolean knowsDriver(DockerInfo info) {
+    return info.volumeDrivers().contains(DriverContainer.DRIVER);
   }
 
   /** A message that repeats the last one is not printed. */

@@ -1,7 +1,11 @@
 package dev.trivet.plugin.agent;
 
 import dev.trivet.plugin.VolumeStatus;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -18,10 +22,9 @@ import java.util.function.Consumer;
  * options to the driver only for a new volume.
  */
 final class VolumeUsers {
-  private static final String TASK_LABEL = "com.docker.swarm.task.id";
 
   /** One run of a container. */
-  private record Run(String id, String startedAt) {}
+  private record Run(String id, Instant startedAt) {}
 
   private final DockerEngine engine;
   private final Consumer<String> log;
@@ -36,10 +39,10 @@ final class VolumeUsers {
   }
 
   /** The names of a container's Trivet volumes. */
-  static List<String> volumesOf(Json container) {
-    return container.list("Mounts").stream()
-        .filter(mount -> mount.text("Driver").equals(DriverContainer.DRIVER))
-        .map(mount -> mount.text("Name"))
+  static List<String> volumesOf(List<MountPoint> mounts) {
+    return mounts.stream()
+        .filter(mount -> mount.driver().equals(DriverContainer.DRIVER))
+        .map(MountPoint::name)
         .toList();
   }
 
@@ -48,22 +51,18 @@ final class VolumeUsers {
     Set<Run> previous = suspects;
     Set<Run> seen = new HashSet<>();
     suspects = new HashSet<>();
-    Map<String, Json> volumes = new HashMap<>();
-    for (Json listed : engine.get("/containers/json").list()) {
-      Json container =
-          volumesOf(listed).isEmpty()
-              ? null
-              : engine.find("/containers/" + listed.text("Id") + "/json");
-      if (container == null
-          || !container.flag("State", "Running")
-          || container.flag("State", "Restarting")) {
+    Map<String, DockerVolume> volumes = new HashMap<>();
+    for (ContainerSummary listed : engine.runningContainers()) {
+      DockerContainer container =
+          volumesOf(listed.mounts()).isEmpty() ? null : engine.findContainer(listed.id());
+      if (container == null || !container.state().isSteady()) {
         continue;
       }
-      Run run = new Run(container.text("Id"), container.text("State", "StartedAt"));
+      Run run = new Run(container.id(), container.state().startedAt());
       seen.add(run);
-      for (String name : volumesOf(container)) {
-        Json volume =
-            volumes.containsKey(name) ? volumes.get(name) : engine.find("/volumes/" + name);
+      for (String name : volumesOf(container.mounts())) {
+        DockerVolume volume =
+            volumes.containsKey(name) ? volumes.get(name) : engine.findVolume(name);
         if (volume == null) {
           continue;
         }
@@ -84,49 +83,44 @@ final class VolumeUsers {
     return !suspects.isEmpty();
   }
 
-  private static boolean isOnDeadMount(Run run, Json volume) {
-    String mountedAt = volume.textFields("Status").get(VolumeStatus.MOUNTED_AT);
+  private static boolean isOnDeadMount(Run run, DockerVolume volume) {
+    String mountedAt = volume.status().get(VolumeStatus.MOUNTED_AT);
     try {
       return mountedAt != null
-          && (mountedAt.isEmpty()
-              || Instant.parse(mountedAt).isAfter(Instant.parse(run.startedAt())));
+          && (mountedAt.isEmpty() || Instant.parse(mountedAt).isAfter(run.startedAt()));
     } catch (DateTimeParseException _) {
       return false;
     }
   }
 
   /** There is no graceful stop, because the program cannot write any more. */
-  private void restart(Json container, String volume) {
+  private void restart(DockerContainer container, String volume) {
     log.accept(
         "restarting container %s: its mount of volume %s is dead"
-            .formatted(nameOf(container), volume));
+            .formatted(container.name(), volume));
     // Swarm replaces a task whose container has ended, and would not know of a restarted one.
-    boolean isTask = container.textFields("Config", "Labels").containsKey(TASK_LABEL);
+    boolean isTask = container.labels().containsKey(ContainerSummary.TASK_LABEL);
     try {
-      engine.post("/containers/" + container.text("Id") + (isTask ? "/kill" : "/restart?t=0"), "");
+      engine.post("/containers/" + container.id() + (isTask ? "/kill" : "/restart?t=0"), "");
     } catch (IOException e) {
-      log.accept("failed to restart container " + nameOf(container) + ": " + e.getMessage());
+      log.accept("failed to restart container " + container.name() + ": " + e.getMessage());
     }
   }
 
-  private void reportOptions(Json container, Json volume) {
-    String name = volume.text("Name");
+  private void reportOptions(DockerContainer container, DockerVolume volume) {
+    String name = volume.name();
     // Docker keeps with the volume the options that it saw first on this server.
     Map<String, String> options =
-        container.list("HostConfig", "Mounts").stream()
-            .filter(mount -> mount.text("Source").equals(name))
-            .map(mount -> mount.textFields("VolumeOptions", "DriverConfig", "Options"))
+        container.requestedMounts().stream()
+            .filter(mount -> mount.source().equals(name))
+            .map(MountSpec::driverOptions)
             .findFirst()
-            .orElse(volume.textFields("Options"));
-    String conflict = VolumeStatus.conflict(name, options, volume.textFields("Status"));
+            .orElse(volume.options());
+    String conflict = VolumeStatus.conflict(name, options, volume.status());
     if (conflict != null) {
       log.accept(
           "WARNING: the options of container %s for volume %s were not applied: %s"
-              .formatted(nameOf(container), name, conflict));
+              .formatted(container.name(), name, conflict));
     }
-  }
-
-  private static String nameOf(Json container) {
-    return container.text("Name").replaceFirst("^/", "");
   }
 }

@@ -2,7 +2,7 @@ package dev.trivet.plugin.agent;
 
 import dev.trivet.proto.log.DescribeSession;
 import dev.trivet.proto.log.Workload;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.Comparator;
@@ -50,7 +50,7 @@ final class WorkloadReporter {
   boolean report() throws IOException {
     Map<String, Long> sessions = sessionIds.get();
     reported.keySet().retainAll(sessions.values());
-    List<Json> containers = sessions.isEmpty() ? List.of() : engine.get("/containers/json").list();
+    List<ContainerSummary> containers = sessions.isEmpty() ? List.of() : engine.runningContainers();
     boolean isAccepted = true;
     for (Map.Entry<String, Long> session : sessions.entrySet()) {
       DescribeSession wanted =
@@ -77,14 +77,14 @@ final class WorkloadReporter {
     }
   }
 
-  private static List<Workload> workloadsOf(String volume, List<Json> containers) {
+  private static List<Workload> workloadsOf(String volume, List<ContainerSummary> containers) {
     return containers.stream()
-        .filter(container -> VolumeUsers.volumesOf(container).contains(volume))
+        .filter(container -> VolumeUsers.volumesOf(container.mounts()).contains(volume))
         .map(
             container ->
                 Workload.newBuilder()
                     .setService(shortened(serviceOf(container)))
-                    .setContainer(shortened(nameOf(container)))
+                    .setContainer(shortened(container.name()))
                     .build())
         .filter(workload -> !workload.getContainer().isEmpty())
         .sorted(Comparator.comparing(Workload::getContainer))
@@ -93,22 +93,12 @@ final class WorkloadReporter {
         .toList();
   }
 
-  /** A container's other names, such as /web/db, are those of links to it. */
-  private static String nameOf(Json container) {
-    return container.list("Names").stream()
-        .map(Json::text)
-        .filter(name -> name.lastIndexOf('/') == 0)
-        .map(name -> name.substring(1))
-        .findFirst()
-        .orElse("");
-  }
-
-  private static String serviceOf(Json container) {
-    String swarm = container.text("Labels", "com.docker.swarm.service.name");
-    String compose = container.text("Labels", "com.docker.compose.service");
+  private static String serviceOf(ContainerSummary container) {
+    String swarm = container.label(ContainerSummary.SERVICE_NAME_LABEL);
+    String compose = container.label("com.docker.compose.service");
     return !swarm.isEmpty() || compose.isEmpty()
         ? swarm
-        : container.text("Labels", "com.docker.compose.project") + "-" + compose;
+        : container.label("com.docker.compose.project") + "-" + compose;
   }
 
   private static String shortened(String name) {

@@ -8,6 +8,7 @@ import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -97,6 +98,6 @@ final class DriverContainerTest {
   }
 
   private static boolean knowsDriver(String info) {
-    return VolumeAgent.knowsDriver(Json.parse(info));
+    return VolumeAgent.knowsDriver(PartialResponses.info(Json.parse(info)));
   }
 }

@@ -2,6 +2,8 @@ package dev.trivet.plugin.agent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -34,8 +36,9 @@ final class TestEngine implements AutoCloseable {
     Thread.ofVirtual().start(this::serve);
   }
 
+  /** The fields that Docker always sends may be left out. */
   void tells(String path, String json) {
-    told.put(path, json);
+    told.put(path, PartialResponses.complete(path, Json.parse(json)).toString());
   }
 
   void delayResponse(String path, Duration delay) {

@@ -2,16 +2,17 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.ContainerSpec;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.stack.Stack;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A node's directory on a data disk, which its service mounts instead of a Docker volume.
@@ -70,16 +71,20 @@ public record DataDirectory(String disk, int number) {
   }
 
   public static String sourceOf(Task task) {
-    return sourceIn(task.json().at("Spec", "ContainerSpec"));
+    return sourceIn(task.container());
   }
 
-  private static String sourceIn(Json container) {
-    return dataMounts(container).map(mount -> mount.text("Source")).findFirst().orElse("");
+  private static String sourceIn(ContainerSpec container) {
+    return container.mounts().stream()
+        .filter(DataDirectory::isData)
+        .map(MountSpec::source)
+        .findFirst()
+        .orElse("");
   }
 
   /** Mounts a volume or a directory as the stack file would. */
-  public static void setSource(Service node, String source) {
-    for (Json mount : dataMounts(node.container()).toList()) {
+  public static void setSource(ServiceEditor node, String source) {
+    for (Json mount : node.mounts(DataDirectory::isData)) {
       mount.put("Source", source);
       if (source.startsWith("/")) {
         mount.put("Type", "bind").remove("VolumeOptions");
@@ -92,8 +97,8 @@ public record DataDirectory(String disk, int number) {
     }
   }
 
-  private static Stream<Json> dataMounts(Json container) {
-    return container.list("Mounts").stream().filter(mount -> mount.text("Target").equals(TARGET));
+  private static boolean isData(MountSpec mount) {
+    return mount.target().equals(TARGET);
   }
 
   /**
@@ -102,7 +107,7 @@ public record DataDirectory(String disk, int number) {
    */
   public static boolean isAwaitedBy(List<Task> tasks) {
     return tasks.stream()
-        .filter(task -> task.hasEnded() || Set.of("starting", "running").contains(task.state()))
+        .filter(task -> task.hasEnded() || task.isIn(Task.State.STARTING, Task.State.RUNNING))
         .limit(1)
         .anyMatch(task -> task.describe().contains("bind source path does not exist"));
   }

@@ -2,9 +2,10 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -163,9 +164,9 @@ public record Deployment(
   /** The port on which the servers offer S3. */
   public int s3Port() {
     return nodes.values().stream()
-        .flatMap(node -> node.json().list("Spec", "EndpointSpec", "Ports").stream())
-        .filter(port -> port.number("TargetPort") == S3_PORT)
-        .map(port -> (int) port.number("PublishedPort"))
+        .flatMap(node -> node.spec().ports().stream())
+        .filter(port -> port.target() == S3_PORT)
+        .map(ServiceSpec.Port::published)
         .findFirst()
         .orElse(S3_PORT);
   }

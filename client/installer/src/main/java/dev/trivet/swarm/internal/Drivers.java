@@ -2,12 +2,10 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,9 +103,7 @@ public final class Drivers {
 
   /** By the managers' clocks, because this program may run on another machine. */
   private boolean isNew(Task task) {
-    Instant now =
-        OffsetDateTime.parse(session.manager().get("/info").text("SystemTime")).toInstant();
-    return Instant.parse(task.json().text("CreatedAt")).plus(FIRST_MESSAGE).isAfter(now);
+    return task.createdAt().plus(FIRST_MESSAGE).isAfter(session.docker().info().systemTime());
   }
 
   private static List<String> messagesOf(List<String> log) {

@@ -2,8 +2,10 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerNetwork;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,28 +72,22 @@ public final class HelperTask implements AutoCloseable {
   /** Runs a command in a helper on this daemon. Returns its output, or empty if it failed. */
   static Optional<String> exec(Daemon daemon, Task helper, List<String> command) {
     Json request = Json.object().put("AttachStdout", true).put("Cmd", command);
-    String exec =
-        "/exec/"
-            + daemon
-                .post("/containers/" + TaskLogs.containerOf(helper) + "/exec", request)
-                .text("Id");
-    String output = daemon.require("POST", exec + "/start", Json.object()).output();
-    return daemon.get(exec + "/json").number("ExitCode") == 0
-        ? Optional.of(output)
-        : Optional.empty();
+    DockerApi docker = new DockerApi(daemon);
+    String exec = docker.createExec(helper.containerId(), request);
+    String output = daemon.require("POST", "/exec/" + exec + "/start", Json.object()).output();
+    return docker.exitCodeOf(exec).orElse(0) == 0 ? Optional.of(output) : Optional.empty();
   }
 
   /** Removes the helpers of commands that were interrupted, and their networks. */
   public static void removeAbandoned(SwarmSession session) {
     for (Service each : session.swarm().services()) {
-      if (each.json().has("Spec", "Labels", LABEL)) {
+      if (each.spec().hasLabel(LABEL)) {
         session.manager().delete("/services/" + each.id());
       }
     }
-    for (Json network :
-        session.manager().get("/networks?" + Daemon.filter("label", LABEL)).list()) {
+    for (DockerNetwork network : session.docker().networks(Daemon.filter("label", LABEL))) {
       // One that is still in use stays until the next command.
-      var _ = session.manager().send("DELETE", "/networks/" + network.text("Id"), null);
+      var _ = session.manager().send("DELETE", "/networks/" + network.id(), null);
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -4,7 +4,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,10 +62,12 @@ public record HostScript(
           .put("PidMode", "host")
           .put("SecurityOpt", List.of("apparmor=unconfined"));
     }
-    String container = "/containers/" + daemon.post("/containers/create", request).text("Id");
+    DockerApi docker = new DockerApi(daemon);
+    String id = docker.createContainer(request);
+    String container = "/containers/" + id;
     try {
       daemon.require("POST", container + "/start", null);
-      long code = daemon.require("POST", container + "/wait", null).json().number("StatusCode");
+      long code = docker.awaitExit(id);
       String output = daemon.require("GET", container + "/logs?stdout=1&stderr=1", null).output();
       if (code != 0) {
         throw failure(daemon.address(), "exit code " + code, output.lines().toList());
@@ -101,7 +104,7 @@ public record HostScript(
       if (task.describe().contains("No such image")) {
         return Optional.empty();
       }
-      boolean hasSucceeded = task.state().equals("complete");
+      boolean hasSucceeded = task.state() == Task.State.COMPLETE;
       if (!hasSucceeded && !task.describe().contains("non-zero exit")) {
         throw failure(server, task.describe(), List.of());
       }

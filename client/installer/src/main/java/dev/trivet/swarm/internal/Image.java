@@ -3,7 +3,10 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
+import dev.trivet.swarm.docker.internal.api.DockerImage;
+import dev.trivet.swarm.docker.internal.api.Service;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +66,7 @@ public record Image(String name, String reference) {
       Daemon.Reply found = daemon.send("GET", "/distribution/" + name + "/json", null);
       if (found.isOk()) {
         return new Image(
-            name, name.split("@", 2)[0] + "@" + found.json().text("Descriptor", "digest"));
+            name, name.split("@", 2)[0] + "@" + DockerImage.parseRegistryDigest(found.json()));
       }
       registryError = ", and its registry responded: " + found.message();
     }
@@ -88,9 +91,10 @@ public record Image(String name, String reference) {
       Matcher id = OWN_CONTAINER.matcher(Files.readString(Path.of("/proc/self/mountinfo")));
       if (id.find()) {
         Daemon.Reply own = daemon.send("GET", "/containers/" + id.group(1) + "/json", null);
+        DockerContainer container = own.isOk() ? DockerContainer.parse(own.json()) : null;
         // This may also be some other container in which Trivet is installed.
-        if (own.isOk() && own.json().text("Path").contains("trivet")) {
-          return own.json().text("Config", "Image");
+        if (container != null && container.program().contains("trivet")) {
+          return container.imageName();
         }
       }
       return defaultOn(daemon);
@@ -110,7 +114,7 @@ public record Image(String name, String reference) {
   }
 
   private static String idOf(Daemon daemon, String name) {
-    return daemon.get("/images/" + name + "/json").text("Id");
+    return new DockerApi(daemon).image(name).id();
   }
 
   boolean isInRegistry() {

@@ -3,8 +3,8 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ final class LogRelay implements AutoCloseable {
             .put("Internal", true)
             .put("Options", Map.of("com.docker.network.driver.mtu", MTU))
             .put("Labels", Map.of(HelperTask.LABEL, "true"));
-    this.network = session.manager().post("/networks/create", spec).text("Id");
+    this.network = session.docker().createNetwork(spec);
   }
 
   /** Throws DOCKER_FAILED or CHECK_FAILED if the log does not arrive. */
@@ -59,7 +59,7 @@ final class LogRelay implements AutoCloseable {
   }
 
   private List<String> fetch(Task task, int lines) {
-    String image = task.json().text("Spec", "ContainerSpec", "Image");
+    String image = task.container().image();
     List<Map<String, String>> networks = List.of(Map.of("Target", network));
     Map<String, Object> root =
         Map.of("Type", "bind", "Source", "/", "Target", "/host", "ReadOnly", true);
@@ -111,9 +111,9 @@ final class LogRelay implements AutoCloseable {
       $b timeout 300 $b nc -ll -p %s -e $b cat /dev/shm/log
       """
         .formatted(
-            HostScript.quote(TaskLogs.containerOf(task)),
+            HostScript.quote(task.containerId()),
             task.hasEnded(),
-            HostScript.quote(task.json().text("ServiceID")),
+            HostScript.quote(task.serviceId()),
             lines,
             PORT);
   }
@@ -127,8 +127,7 @@ final class LogRelay implements AutoCloseable {
   }
 
   private static String addressOf(Task task) {
-    return task.json().list("NetworksAttachments").stream()
-        .flatMap(attachment -> attachment.texts("Addresses").stream())
+    return task.addresses().stream()
         .map(address -> address.replaceFirst("/\\d+$", ""))
         .findFirst()
         .orElseThrow(() -> ErrorCode.DOCKER_FAILED.exception("a helper has no address"));

@@ -4,8 +4,9 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -109,14 +110,14 @@ public final class Nodes {
    *
    * @param description completes "restart n1 ..."
    */
-  public void roll(String description, Consumer<Service> change) {
+  public void roll(String description, Consumer<ServiceEditor> change) {
     for (int number : order()) {
       String name = Deployment.serviceName(number);
       Service service = session.swarm().service(name);
-      Service changed = new Service(service.json().copy());
+      ServiceEditor changed = service.spec().edit();
       change.accept(changed);
       Supplier<List<String>> running = watch(number);
-      if (!changed.container().equals(service.container())) {
+      if (!changed.spec().container().equals(service.container())) {
         // Also covers an interrupted run: the node that it restarted may still be stopping.
         allBut(number).forEach(this::awaitRunning);
         awaitHealthy(allBut(number));

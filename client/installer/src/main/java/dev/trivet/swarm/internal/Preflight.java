@@ -3,8 +3,9 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
+import dev.trivet.swarm.docker.internal.api.Platform;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -54,16 +55,16 @@ public final class Preflight {
         image
             .nameOn(session.manager())
             .filter(_ -> !image.isInRegistry())
-            .map(name -> session.manager().get("/images/" + name + "/json").text("Architecture"))
+            .map(name -> session.docker().image(name).architecture())
             .orElse("");
     try {
-      failOnProblems(servers, server -> Requirements.ofEngine(reportOf(server), architecture));
+      failOnProblems(servers, server -> Requirements.ofEngine(platformOf(server), architecture));
       failOnProblems(
           servers.stream()
               .filter(server -> server.node() == null || newNodes.contains(server))
               .filter(session::isDirect)
               .toList(),
-          server -> Requirements.ofConfiguration(session.daemonOf(server).get("/info")));
+          server -> Requirements.ofConfiguration(session.infoOf(server)));
       failOnProblems(servers, server -> checkHost(server, newNodes.contains(server)));
     } catch (TrivetException e) {
       received.forEach(
@@ -138,8 +139,8 @@ public final class Preflight {
   /** The facts of the manager's server, before it is in a swarm. */
   HostFacts ofManager() {
     // First, because the probe cannot start under userns-remap.
-    Json info = session.manager().get("/info");
-    failOnProblems(List.of(info.text("Name")), _ -> Requirements.ofConfiguration(info));
+    DockerInfo info = session.docker().info();
+    failOnProblems(List.of(info.name()), _ -> Requirements.ofConfiguration(info));
     if (image.isInRegistry() && !session.manager().hasImage(image.reference())) {
       session.progress().say("pull " + image);
       session.manager().pull(image.reference());
@@ -184,9 +185,9 @@ public final class Preflight {
     }
   }
 
-  private Json reportOf(Server server) {
+  private Platform platformOf(Server server) {
     SwarmNode node = server.node();
-    return node == null ? session.daemonOf(server).get("/info") : node.json().at("Description");
+    return node == null ? session.infoOf(server).platform() : node.platform();
   }
 
   private Optional<HostFacts> probe(Server server) {

@@ -3,8 +3,11 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.TaskSpec;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -101,9 +105,10 @@ public final class RepositoryServices {
                   .put("SecretName", name)
                   .put("File", Map.of("Name", option, "UID", "0", "GID", "0", "Mode", 0400)));
         });
-    Consumer<Service> configure =
+    Consumer<ServiceEditor> configure =
         service -> {
-          service.container().put("Args", arguments).put("Secrets", mounts);
+          service.setArguments(arguments);
+          service.container().put("Secrets", mounts);
           service.setImage(target.node().imageName(), target.node().image());
           service.setVariable(ENDPOINTS, target.endpoints());
           setDockerAccess(service, command.contains(READS_STACKS));
@@ -114,29 +119,29 @@ public final class RepositoryServices {
           if (exists(kind)) {
             swarm.update(kind.serviceName, configure);
           } else {
-            Service service = template(kind);
+            ServiceEditor service = template(kind);
             configure.accept(service);
-            var _ = swarm.create(service.json().at("Spec"));
+            var _ = swarm.create(service.json());
           }
         });
     removeSecrets(kind, secrets.values());
   }
 
-  private static void setDockerAccess(Service service, boolean isNeeded) {
-    List<Json> mounts = new ArrayList<>(service.container().list("Mounts"));
-    boolean wasGiven = mounts.removeIf(mount -> mount.text("Target").equals(SOCKET));
-    if (isNeeded == wasGiven) {
+  private static void setDockerAccess(ServiceEditor service, boolean isNeeded) {
+    Predicate<MountSpec> isSocket = mount -> mount.target().equals(SOCKET);
+    TaskSpec task = service.spec().task();
+    if (isNeeded == task.container().mounts().stream().anyMatch(isSocket)) {
       return;
     }
-    Json placement = service.json().child("Spec", "TaskTemplate", "Placement");
-    List<String> constraints = new ArrayList<>(placement.texts("Constraints"));
+    List<Json> mounts = new ArrayList<>(service.mounts(isSocket.negate()));
+    List<String> constraints = new ArrayList<>(task.constraints());
     constraints.remove(ON_MANAGER);
     if (isNeeded) {
       mounts.add(Json.of(Map.of("Type", "bind", "Source", SOCKET, "Target", SOCKET)));
       constraints.add(ON_MANAGER);
     }
     service.container().put("Mounts", mounts);
-    placement.put("Constraints", constraints);
+    service.setConstraints(constraints);
   }
 
   /** A secret cannot change, so each deployment has new ones. Returns their names by option. */
@@ -152,7 +157,7 @@ public final class RepositoryServices {
     return names;
   }
 
-  private static Service template(Kind kind) {
+  private static ServiceEditor template(Kind kind) {
     long memoryBytes = kind == Kind.BACKUP ? BACKUP_MEMORY_BYTES : STANDBY_MEMORY_BYTES;
     Json spec =
         Json.object()
@@ -171,11 +176,11 @@ public final class RepositoryServices {
         .put(
             "LogDriver",
             Map.of("Name", "json-file", "Options", Map.of("max-size", "10m", "max-file", "3")));
-    return new Service(Json.object().put("Spec", spec));
+    return new ServiceEditor(spec);
   }
 
   /** Changes those that exist. */
-  public void update(Consumer<Service> change) {
+  public void update(Consumer<ServiceEditor> change) {
     for (Kind kind : Kind.values()) {
       if (exists(kind)) {
         changes.accept(
@@ -208,7 +213,7 @@ public final class RepositoryServices {
   }
 
   private boolean exists(Kind kind) {
-    return named(kind).anyMatch(service -> service.json().has("Spec", "Labels", LABEL));
+    return named(kind).anyMatch(service -> service.spec().hasLabel(LABEL));
   }
 
   private Stream<Service> named(Kind kind) {

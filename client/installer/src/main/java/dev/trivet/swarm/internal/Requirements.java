@@ -1,6 +1,7 @@
 package dev.trivet.swarm.internal;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
+import dev.trivet.swarm.docker.internal.api.Platform;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,13 +25,12 @@ final class Requirements {
    *
    * @param architecture of the image; empty if it may have several
    */
-  static List<String> ofEngine(Json report, String architecture) {
+  static List<String> ofEngine(Platform platform, String architecture) {
     List<String> problems = new ArrayList<>();
-    boolean isInfo = report.has("ServerVersion");
-    String version = isInfo ? report.text("ServerVersion") : report.text("Engine", "EngineVersion");
-    String system = isInfo ? report.text("OSType") : report.text("Platform", "OS");
-    String machine = isInfo ? report.text("Architecture") : report.text("Platform", "Architecture");
-    long memory = isInfo ? report.number("MemTotal") : report.number("Resources", "MemoryBytes");
+    String version = platform.dockerVersion();
+    String system = platform.system();
+    String machine = platform.architecture();
+    long memory = platform.memoryBytes();
     if (isOlder(version, 20, 10)) {
       problems.add("runs Docker " + version + "; install 20.10 or later");
     }
@@ -48,24 +48,24 @@ final class Requirements {
   }
 
   /** Checks the daemon's configuration, which only its own info shows. */
-  static List<String> ofConfiguration(Json info) {
+  static List<String> ofConfiguration(DockerInfo info) {
     List<String> problems = new ArrayList<>();
     String remedy = " from /etc/docker/daemon.json and restart Docker";
-    if (!info.text("Swarm", "LocalNodeState").equals("active")) {
-      if (info.flag("LiveRestoreEnabled")) {
+    if (!info.swarm().isActive()) {
+      if (info.hasLiveRestore()) {
         problems.add("uses live-restore, which swarm rejects; remove 'live-restore'" + remedy);
       }
-      if (info.text("FirewallBackend", "Driver").startsWith("nftables")) {
+      if (info.firewallBackend().startsWith("nftables")) {
         problems.add(
             "uses Docker's nftables backend, which swarm rejects; remove 'firewall-backend'"
                 + remedy);
       }
     }
-    if (info.text("DockerRootDir").startsWith("/var/snap/")) {
+    if (info.rootDirectory().startsWith("/var/snap/")) {
       problems.add(
           "runs Docker as a snap, which confines the volume driver; install docker-ce or docker.io instead");
     }
-    if (info.texts("SecurityOptions").contains("name=userns")) {
+    if (info.securityOptions().contains("name=userns")) {
       problems.add(
           "remaps user ids, which keeps the driver's agent from Docker's socket; remove 'userns-remap'"
               + remedy);

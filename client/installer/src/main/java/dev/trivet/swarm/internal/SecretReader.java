@@ -3,8 +3,8 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ public final class SecretReader {
 
   /** After the swarm has elected a leader, a server's state is unknown until it reports again. */
   private static void requireUsable(SwarmSession session, String managerId) {
-    Supplier<SwarmNode> manager = () -> new SwarmNode(session.manager().get("/nodes/" + managerId));
+    Supplier<SwarmNode> manager = () -> session.swarm().node(managerId);
     session
         .progress()
         .await(

@@ -1,6 +1,6 @@
 package dev.trivet.swarm.internal;
 
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import java.security.SecureRandom;
 import java.util.Collection;
@@ -108,7 +108,7 @@ public final class Secrets {
   }
 
   /** Makes a node's service use a certificate. */
-  public Consumer<Service> using(Pair pair) {
+  public Consumer<ServiceEditor> using(Pair pair) {
     Map<String, String> ids = session.swarm().secrets();
     return service -> {
       service.setSecret(

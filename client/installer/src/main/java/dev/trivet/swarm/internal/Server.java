@@ -1,6 +1,6 @@
 package dev.trivet.swarm.internal;
 
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

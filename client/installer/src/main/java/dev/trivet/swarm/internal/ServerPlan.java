@@ -2,7 +2,7 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

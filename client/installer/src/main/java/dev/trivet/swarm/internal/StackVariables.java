@@ -1,6 +1,6 @@
 package dev.trivet.swarm.internal;
 
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.stack.StackFiles;
 import java.util.List;
 import java.util.Map;
@@ -51,10 +51,10 @@ public final class StackVariables {
     }
     if (!deployment.nodes().isEmpty()) {
       Service node = deployment.anyNode();
-      node.container().list("Configs").stream()
+      node.container().configs().stream()
           .findFirst()
-          .ifPresent(config -> variables.put(CONFIG, config.text("ConfigName")));
-      long limit = node.json().number("Spec", "TaskTemplate", "Resources", "Limits", "MemoryBytes");
+          .ifPresent(config -> variables.put(CONFIG, config.name()));
+      long limit = node.spec().task().memoryLimitBytes();
       if (limit > 0) {
         variables.put(MEMORY, (limit >> 20) + "M");
       }

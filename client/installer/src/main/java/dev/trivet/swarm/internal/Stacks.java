@@ -1,22 +1,20 @@
 package dev.trivet.swarm.internal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.stack.Stack;
 import dev.trivet.swarm.stack.StackFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Creates what a stack lacks, and writes the stack files for people who deploy them by hand. */
@@ -33,11 +31,10 @@ public final class Stacks {
   public String configName() {
     Map<String, String> configs = new TreeMap<>();
     if (session.hasSwarm()) {
-      for (Json config : session.manager().get("/configs").list()) {
-        configs.put(
-            config.text("Spec", "Name"),
-            new String(Base64.getDecoder().decode(config.text("Spec", "Data")), UTF_8));
-      }
+      session
+          .swarm()
+          .configs(DockerApi.ALL)
+          .forEach(config -> configs.put(config.name(), config.content()));
     }
     return IntStream.iterate(1, number -> number + 1)
         .mapToObj(number -> StackVariables.CONFIG_PREFIX + number)
@@ -49,7 +46,7 @@ public final class Stacks {
   public void deployNodes(Image image, boolean isSecure, Map<String, String> variables) {
     Stack stack = files.nodes(Deployment.STACK, isSecure, variables);
     String config = Objects.requireNonNull(variables.get(StackVariables.CONFIG));
-    if (!ids("/configs").containsKey(config)) {
+    if (!session.swarm().configIds().containsKey(config)) {
       session.manager().post("/configs/create", stack.config(config, files.nodeOptions()));
     }
     deploy(stack, image);
@@ -77,25 +74,16 @@ public final class Stacks {
                 return List.of();
               });
     }
-    Map<String, String> ids = ids("/configs");
+    Map<String, String> ids = session.swarm().configIds();
     ids.putAll(session.swarm().secrets());
-    Set<String> existing = ids("/services").keySet();
+    Set<String> existing =
+        session.swarm().services().stream().map(Service::name).collect(Collectors.toSet());
     for (Json spec : stack.services(ids)) {
       if (!existing.contains(spec.text("Name"))) {
         spec.child("Labels").put(Service.IMAGE_LABEL, image.name());
         var _ = session.swarm().create(spec);
       }
     }
-  }
-
-  private Map<String, String> ids(String path) {
-    Map<String, String> ids = new HashMap<>();
-    session
-        .manager()
-        .get(path)
-        .list()
-        .forEach(object -> ids.put(object.text("Spec", "Name"), object.text("ID")));
-    return ids;
   }
 
   /** Writes the stack files, and their variables as {@code trivet.env}. None holds a secret. */

@@ -4,9 +4,10 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmApi;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -71,6 +72,11 @@ public final class SwarmSession implements AutoCloseable {
     return new RepositoryServices(manager, progress::change);
   }
 
+  /** The manager's own daemon. */
+  public DockerApi docker() {
+    return new DockerApi(manager);
+  }
+
   public SwarmApi swarm() {
     return new SwarmApi(manager);
   }
@@ -80,8 +86,8 @@ public final class SwarmSession implements AutoCloseable {
   }
 
   /** The manager's id in the swarm; empty if it is in none. */
-  String managerId() {
-    return manager.get("/info").text("Swarm", "NodeID");
+  public String managerId() {
+    return docker().info().swarm().nodeId();
   }
 
   /** Says which server the manager's daemon is on, before there is a swarm that knows. */
@@ -90,7 +96,7 @@ public final class SwarmSession implements AutoCloseable {
   }
 
   public boolean hasSwarm() {
-    return !manager.get("/info").text("Swarm", "LocalNodeState").equals("inactive");
+    return !docker().info().swarm().isInactive();
   }
 
   /**
@@ -99,25 +105,25 @@ public final class SwarmSession implements AutoCloseable {
    * @throws TrivetException CHECK_FAILED unless it is a working manager
    */
   public void requireManager() {
-    Json info = manager.get("/info");
-    Json swarm = info.at("Swarm");
-    if (swarm.flag("ControlAvailable")) {
+    DockerInfo info = docker().info();
+    DockerInfo.Membership swarm = info.swarm();
+    if (swarm.isManager()) {
       return;
     }
     String managers =
-        swarm.list("RemoteManagers").stream()
-            .map(remote -> remote.text("Addr").replaceFirst(":\\d+$", ""))
+        swarm.managerAddresses().stream()
+            .map(remote -> remote.replaceFirst(":\\d+$", ""))
             .sorted()
             .collect(Collectors.joining(", "));
     throw ErrorCode.CHECK_FAILED.exception(
-        info.text("Name")
-            + switch (swarm.text("LocalNodeState")) {
+        info.name()
+            + switch (swarm.state()) {
               case "active" ->
                   " is a worker of the swarm; run this command on a manager: " + managers;
               case "inactive" -> " is not in a swarm; run this command on a swarm manager";
               default ->
                   " cannot manage its swarm, whose state is '%s'; see 'docker info'"
-                      .formatted(swarm.text("LocalNodeState"));
+                      .formatted(swarm.state());
             });
   }
 
@@ -138,13 +144,13 @@ public final class SwarmSession implements AutoCloseable {
     }
     requireAddress(name);
     Server unlisted = new Server(name, null);
-    Json swarm = daemonOf(unlisted).get("/info").at("Swarm");
+    DockerInfo.Membership swarm = infoOf(unlisted).swarm();
     for (SwarmNode node : nodes) {
-      if (node.id().equals(swarm.text("NodeID"))) {
+      if (node.id().equals(swarm.nodeId())) {
         return new Server(name, node);
       }
     }
-    if (!swarm.text("LocalNodeState").equals("inactive")) {
+    if (!swarm.isInactive()) {
       throw ErrorCode.CHECK_FAILED.exception(
           name
               + " is in another swarm, or was removed from this one; run 'docker swarm leave --force' there to use it");
@@ -187,9 +193,9 @@ public final class SwarmSession implements AutoCloseable {
     DaemonAddress address =
         named(server).orElseGet(() -> DaemonAddress.parse("ssh://" + user + server.address()));
     Daemon daemon = others.computeIfAbsent(address, Daemon::new);
-    Json info;
+    DockerInfo info;
     try {
-      info = daemon.get("/info");
+      info = new DockerApi(daemon).info();
     } catch (TrivetException e) {
       throw address instanceof DaemonAddress.Ssh ssh
           ? ErrorCode.DOCKER_FAILED.exception(
@@ -198,12 +204,17 @@ public final class SwarmSession implements AutoCloseable {
               e)
           : e;
     }
-    if (server.node() != null && !info.text("Swarm", "NodeID").equals(server.id())) {
+    if (server.node() != null && !info.swarm().nodeId().equals(server.id())) {
       throw ErrorCode.CHECK_FAILED.exception(
           "the Docker daemon at %s is not that of %s".formatted(address, server));
     }
     reached.add(server.address());
     return daemon;
+  }
+
+  /** Asks the server's own daemon, and fails like {@link #daemonOf}. */
+  DockerInfo infoOf(Server server) {
+    return new DockerApi(daemonOf(server)).info();
   }
 
   private boolean isManager(Server server) {

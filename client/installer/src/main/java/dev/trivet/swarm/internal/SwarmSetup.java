@@ -3,7 +3,8 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmSettings;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -55,18 +56,15 @@ public final class SwarmSetup {
             () -> {
               List<SwarmNode> managers =
                   session.swarm().nodes().stream().filter(SwarmNode::isManager).toList();
-              String role = managers.size() < 3 ? "Manager" : "Worker";
-              String remote =
-                  session
-                      .manager()
-                      .get("/nodes/" + session.managerId())
-                      .text("ManagerStatus", "Addr");
+              SwarmSettings settings = session.swarm().settings();
+              String token = managers.size() < 3 ? settings.managerToken() : settings.workerToken();
+              String remote = session.swarm().node(session.managerId()).managerAddress();
               Json request =
                   Json.object()
                       .put("ListenAddr", server.address() + ":" + PORT)
                       .put("AdvertiseAddr", server.address() + ":" + PORT)
                       .put("RemoteAddrs", List.of(remote))
-                      .put("JoinToken", session.manager().get("/swarm").text("JoinTokens", role));
+                      .put("JoinToken", token);
               Daemon.Reply reply = session.daemonOf(server).send("POST", "/swarm/join", request);
               if (!reply.isOk()) {
                 throw ErrorCode.DOCKER_FAILED.exception(
@@ -83,11 +81,8 @@ public final class SwarmSetup {
 
   /** The swarm's description of a server, which may have joined only now. */
   public SwarmNode nodeOf(Server server) {
-    String id =
-        server.node() == null
-            ? session.daemonOf(server).get("/info").text("Swarm", "NodeID")
-            : server.id();
-    return new SwarmNode(session.manager().get("/nodes/" + id));
+    String id = server.node() == null ? session.infoOf(server).swarm().nodeId() : server.id();
+    return session.swarm().node(id);
   }
 
   public void label(Server server, int number) {
@@ -153,7 +148,7 @@ public final class SwarmSetup {
             "remove " + Server.of(node) + ", which is down, from the swarm",
             () -> {
               // After --force-new-cluster, a former manager has no status and cannot be demoted.
-              if (!node.json().text("ManagerStatus", "Addr").isEmpty()) {
+              if (!node.managerAddress().isEmpty()) {
                 session.swarm().updateNode(node.id(), spec -> spec.put("Role", "worker"));
               }
               session

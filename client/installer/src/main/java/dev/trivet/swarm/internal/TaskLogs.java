@@ -2,8 +2,8 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class TaskLogs {
    * @throws TrivetException DOCKER_FAILED with the reasons and the remedy, if no way works
    */
   List<String> read(Task task, int lines, Predicate<List<String>> isComplete) {
-    SwarmNode node = new SwarmNode(session.manager().get("/nodes/" + task.nodeId()));
+    SwarmNode node = session.swarm().node(task.nodeId());
     Server server = Server.of(node);
     if (node.isDown()) {
       throw ErrorCode.DOCKER_FAILED.exception("cannot read a log on " + server + ", which is down");
@@ -75,7 +75,7 @@ public final class TaskLogs {
 
   /** Describes how a task has ended, with its last lines or the reason why they are unknown. */
   public String describeEnd(Task task, int lines) {
-    if (containerOf(task).isEmpty()) {
+    if (task.containerId().isEmpty()) {
       return task.describe();
     }
     try {
@@ -86,14 +86,9 @@ public final class TaskLogs {
     }
   }
 
-  /** Empty if the task has never started. */
-  static String containerOf(Task task) {
-    return task.json().text("Status", "ContainerStatus", "ContainerID");
-  }
-
   private List<String> fromDaemon(Server server, Task task, int lines) {
     String path =
-        "/containers/%s/logs?stdout=1&stderr=1&tail=%d".formatted(containerOf(task), lines);
+        "/containers/%s/logs?stdout=1&stderr=1&tail=%d".formatted(task.containerId(), lines);
     return session.daemonOf(server).require("GET", path, null).output().lines().toList();
   }
 

@@ -6,7 +6,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.Service;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.Service;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ final class DataDirectoryTest {
 
   @Test
   void aMovedServiceIsWhatTheStackFileWouldDeploy() {
-    Service node = firstNode("");
+    ServiceEditor node = firstNode("");
 
     DataDirectory.setSource(node, "/mnt/data/trivet-n1");
     assertThat(node).isEqualTo(firstNode("/mnt/data/trivet-n1"));
@@ -38,7 +38,7 @@ final class DataDirectoryTest {
     assertThat(node).isEqualTo(firstNode(""));
   }
 
-  private static Service firstNode(String source) {
+  private static ServiceEditor firstNode(String source) {
     Map<String, String> variables = new HashMap<>(Map.of("TRIVET_STACK_DATA_1", source));
     Deployment.NUMBERS.forEach(
         number -> variables.put("TRIVET_STACK_HOST_" + number, "10.0.0." + number));
@@ -47,6 +47,6 @@ final class DataDirectoryTest {
             .nodes("trivet", false, variables)
             .services(Map.of("trivet-node-1", "a", "trivet-secret-1", "b"))
             .getFirst();
-    return new Service(Json.object().put("Spec", spec));
+    return new ServiceEditor(spec);
   }
 }

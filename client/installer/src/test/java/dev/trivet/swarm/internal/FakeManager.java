@@ -3,6 +3,7 @@ package dev.trivet.swarm.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -78,13 +79,15 @@ final class FakeManager implements AutoCloseable {
     if (method.equals("DELETE")) {
       return Json.of(objects.remove(path));
     }
-    return objects.getOrDefault(
+    return PartialResponses.complete(
         path,
-        Json.of(
-            objects.entrySet().stream()
-                .filter(each -> each.getKey().startsWith(path + "/"))
-                .map(Map.Entry::getValue)
-                .toList()));
+        objects.getOrDefault(
+            path,
+            Json.of(
+                objects.entrySet().stream()
+                    .filter(each -> each.getKey().startsWith(path + "/"))
+                    .map(Map.Entry::getValue)
+                    .toList())));
   }
 
   @Override

@@ -32,6 +32,7 @@ final class HeartbeatTest {
           .child("Spec", "Dispatcher")
           .put("HeartbeatPeriod", Duration.ofSeconds(before).toNanos());
       manager.objects.put("/swarm", swarm);
+      manager.objects.put("/info", Json.parse("{Swarm: {LocalNodeState: active}}"));
       assertThat(Heartbeat.problem(session).isPresent()).isEqualTo(before != after);
 
       Heartbeat.raise(session);

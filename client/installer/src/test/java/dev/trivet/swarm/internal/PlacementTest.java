@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,7 +73,7 @@ final class PlacementTest {
   }
 
   private static SwarmNode node(int number, String state, String label) {
-    return new SwarmNode(
+    return PartialResponses.node(
         Json.of(
             Map.of(
                 "ID", "id" + number,

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,14 +58,14 @@ final class RepositoryServicesTest {
     services.update(service -> service.setImage("new", "new"));
     services.useEndpoints("10.0.0.9:2379");
 
-    assertThat(service().container().texts("Args"))
+    assertThat(service().container().arguments())
         .containsExactly(
             "--every=1h",
             "--cacert=/run/secrets/cacert",
             "--repo-key-file=/run/secrets/repo-key-file");
     assertThat(service().image()).isEqualTo("new");
     assertThat(service().variable("TRIVET_ENDPOINTS")).isEqualTo("10.0.0.9:2379");
-    assertThat(service().json().toString()).doesNotContain("hunter2");
+    assertThat(service().spec().document().copy().toString()).doesNotContain("hunter2");
     assertThat(session.swarm().secrets())
         .containsOnlyKeys("trivet-ca-1", service().secret("repo-key-file"))
         .doesNotContainKey(firstKey);
@@ -75,26 +77,20 @@ final class RepositoryServicesTest {
   @Test
   void onlyAServiceThatSavesTheStacksHasDockersSocketAndItsOtherConstraintsStay() {
     deploy("--every=1h");
-    assertThat(service().container().list("Mounts")).isEmpty();
-    services.update(
-        service ->
-            service
-                .json()
-                .child("Spec", "TaskTemplate", "Placement")
-                .put("Constraints", List.of("node.hostname!=a")));
+    assertThat(service().container().mounts()).isEmpty();
+    services.update(service -> service.setConstraints(List.of("node.hostname!=a")));
 
     deploy(RepositoryServices.READS_STACKS);
     deploy(RepositoryServices.READS_STACKS);
-    assertThat(service().container().list("Mounts"))
-        .extracting(mount -> mount.text("Source"))
+    assertThat(service().container().mounts())
+        .extracting(MountSpec::source)
         .containsExactly("/var/run/docker.sock");
-    assertThat(service().json().texts("Spec", "TaskTemplate", "Placement", "Constraints"))
+    assertThat(service().spec().task().constraints())
         .containsExactly("node.hostname!=a", "node.role==manager");
 
     deploy("--every=1h");
-    assertThat(service().container().list("Mounts")).isEmpty();
-    assertThat(service().json().texts("Spec", "TaskTemplate", "Placement", "Constraints"))
-        .containsExactly("node.hostname!=a");
+    assertThat(service().container().mounts()).isEmpty();
+    assertThat(service().spec().task().constraints()).containsExactly("node.hostname!=a");
   }
 
   @Test
@@ -110,7 +106,7 @@ final class RepositoryServicesTest {
   }
 
   private void deploy(String argument) {
-    Service node = new Service(Json.parse(NODE));
+    Service node = PartialResponses.service(Json.parse(NODE));
     services.deploy(
         Kind.BACKUP,
         new RepositoryServices.Target(node, "10.0.0.1:2379", node.secret("ca.pem")),

@@ -3,8 +3,9 @@ package dev.trivet.swarm.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Platform;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +24,7 @@ final class RequirementsTest {
   @Test
   void aSuitableServerHasNoProblem() {
     assertThat(ofHost(GOOD, true)).isEmpty();
-    assertThat(Requirements.ofEngine(info("20.10.24+dfsg1", "x86_64", 2L << 30), "amd64"))
+    assertThat(Requirements.ofEngine(platform("20.10.24+dfsg1", "x86_64", 2L << 30), "amd64"))
         .isEmpty();
   }
 
@@ -76,7 +77,7 @@ final class RequirementsTest {
 
   @Test
   void eachDefectOfTheEngineIsOneProblem() {
-    assertThat(Requirements.ofEngine(info("20.9.1", "aarch64", 512L << 20), "amd64"))
+    assertThat(Requirements.ofEngine(platform("20.9.1", "aarch64", 512L << 20), "amd64"))
         .satisfiesExactly(
             problem -> assertThat(problem).contains("Docker 20.9.1"),
             problem -> assertThat(problem).contains("image is for amd64"),
@@ -93,7 +94,7 @@ final class RequirementsTest {
         "{SecurityOptions: ['name=apparmor', 'name=userns']} | userns-remap"
       })
   void anUnsuitableSettingIsNamed(String info, String setting) {
-    assertThat(Requirements.ofConfiguration(Json.parse(info)))
+    assertThat(Requirements.ofConfiguration(PartialResponses.info(Json.parse(info))))
         .singleElement()
         .asString()
         .contains(setting);
@@ -105,7 +106,7 @@ final class RequirementsTest {
         "{LiveRestoreEnabled: false, FirewallBackend: {Driver: 'iptables'},"
             + " DockerRootDir: '/var/lib/docker', SecurityOptions: ['name=cgroupns']}";
 
-    assertThat(Requirements.ofConfiguration(Json.parse(info))).isEmpty();
+    assertThat(Requirements.ofConfiguration(PartialResponses.info(Json.parse(info)))).isEmpty();
   }
 
   private static List<String> ofHost(String output, boolean getsNode) {
@@ -115,16 +116,7 @@ final class RequirementsTest {
         getsNode ? Deployment.portsWith(9000) : List.of());
   }
 
-  private static Json info(String version, String machine, long memory) {
-    return Json.of(
-        Map.of(
-            "ServerVersion",
-            version,
-            "OSType",
-            "linux",
-            "Architecture",
-            machine,
-            "MemTotal",
-            memory));
+  private static Platform platform(String version, String machine, long memory) {
+    return new Platform(version, "linux", machine, memory);
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +29,7 @@ final class S3PortTest {
             .getFirst();
     Deployment deployed =
         new Deployment(
-            List.of(), Map.of(1, new Service(Json.object().put("Spec", spec))), null, Set.of());
+            List.of(), Map.of(1, PartialResponses.serviceWithSpec(spec)), null, Set.of());
 
     assertThat(spec.at("EndpointSpec").toString()).contains("\"PublishedPort\":" + port);
     assertThat(deployed.chooseS3Port(0)).isEqualTo(port);

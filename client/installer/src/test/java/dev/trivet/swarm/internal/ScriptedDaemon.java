@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptedDaemon implements AutoCloseable {
   /** Is called for one request at a time. */
   public interface Script {
-    /** Returns null for a 404. The path includes the query. */
+    /** Returns null for a 404. The path includes the query. Required fields may be left out. */
     @Nullable Json respond(String method, String path, String body);
   }
 
@@ -68,7 +69,10 @@ public final class ScriptedDaemon implements AutoCloseable {
   }
 
   private synchronized @Nullable Json respond(String method, String path, String body) {
-    return script.respond(method, path, body);
+    Json response = script.respond(method, path, body);
+    return response != null && method.equals("GET")
+        ? PartialResponses.complete(path, response)
+        : response;
   }
 
   private static String readBody(BufferedReader in) throws IOException {

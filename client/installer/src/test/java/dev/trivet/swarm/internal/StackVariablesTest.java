@@ -3,7 +3,9 @@ package dev.trivet.swarm.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,8 +22,11 @@ final class StackVariablesTest {
     assertThat(node.variable(StackVariables.KEY_HISTORY)).isEqualTo("24h");
     assertThat(historyAfter(Map.of(1, node))).isEqualTo("24h");
 
-    node.container().put("Env", List.of());
-    assertThat(historyAfter(Map.of(1, node))).as("an older release").isEqualTo("0");
+    ServiceEditor older = node.spec().edit();
+    older.container().put("Env", List.of());
+    assertThat(historyAfter(Map.of(1, PartialResponses.serviceWithSpec(older.json()))))
+        .as("an older release")
+        .isEqualTo("0");
     assertThat(historyAfter(Map.of())).as("uninstalled, with its data").isEqualTo("0");
   }
 
@@ -38,6 +43,6 @@ final class StackVariablesTest {
             .nodes("trivet", false, variables)
             .services(Map.of("trivet-node-1", "config", "trivet-secret-1", "secret"))
             .getFirst();
-    return new Service(Json.object().put("Spec", spec));
+    return PartialResponses.serviceWithSpec(spec);
   }
 }

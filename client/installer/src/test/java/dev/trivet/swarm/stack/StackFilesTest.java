@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Service;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,21 +42,18 @@ final class StackFilesTest {
     assertThat(specs)
         .map(spec -> spec.text("Name"))
         .containsExactly("trivet_node-1", "trivet_node-2", "trivet_node-3");
-    Service second = new Service(Json.object().put("Spec", specs.get(1)));
+    Service second = PartialResponses.serviceWithSpec(specs.get(1));
     Json task = specs.get(1).at("TaskTemplate");
     assertThat(second.variable("TRIVET_HOST")).isEqualTo("10.0.0.2");
     assertThat(second.variable("TRIVET_SERVE_PEER_CA")).isEqualTo("/run/secrets/ca.pem");
     assertThat(second.secret("node.pem")).isEqualTo("trivet-cert-7");
     assertThat(second.secret("trivet-secret")).isEqualTo("trivet-secret-1");
-    assertThat(second.container().list("Secrets"))
+    assertThat(task.list("ContainerSpec", "Secrets"))
         .allMatch(secret -> secret.number("File", "Mode") == 0400);
-    assertThat(second.container().list("Mounts"))
-        .map(mount -> mount.text("Source"))
-        .containsExactly("trivet_data-2");
+    assertThat(second.container().mounts()).map(MountSpec::source).containsExactly("trivet_data-2");
     assertThat(task.texts("Placement", "Constraints")).containsExactly("node.labels.trivet == 2");
     assertThat(task.number("Resources", "Limits", "MemoryBytes")).isEqualTo(1L << 30);
-    assertThat(second.container().number("StopGracePeriod"))
-        .isEqualTo(Duration.ofSeconds(30).toNanos());
+    assertThat(second.container().stopGracePeriod()).isEqualTo(Duration.ofSeconds(30));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.trivet.swarm.docker.internal;
 
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,16 +30,14 @@ final class Constraints {
       return server.label(key.substring(NODE_LABEL.length()));
     }
     if (lower.startsWith(ENGINE_LABEL)) {
-      return server
-          .json()
-          .text("Description", "Engine", "Labels", key.substring(ENGINE_LABEL.length()));
+      return server.engineLabels().getOrDefault(key.substring(ENGINE_LABEL.length()), "");
     }
     return switch (lower) {
       case "node.id" -> server.id();
       case "node.hostname" -> server.hostname();
-      case "node.role" -> server.json().text("Spec", "Role");
-      case "node.platform.os" -> server.json().text("Description", "Platform", "OS");
-      case "node.platform.arch" -> server.json().text("Description", "Platform", "Architecture");
+      case "node.role" -> server.role();
+      case "node.platform.os" -> server.platform().system();
+      case "node.platform.arch" -> server.platform().architecture();
       default -> null;
     };
   }

@@ -7,13 +7,15 @@ import dev.trivet.proto.internal.services.Mount;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.TaskMount;
 import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,37 +23,31 @@ import org.jspecify.annotations.Nullable;
  * The same server gives the same bytes, so a report changes only when a fact does.
  */
 public final class ServerSurvey {
-  /** Docker's name for an anonymous volume. */
-  private static final Pattern ANONYMOUS = Pattern.compile("[0-9a-f]{64}");
 
   /** Of each of the three lists. */
   private static final int MAX_BYTES = 32 << 10;
 
-  private final Function<String, Daemon.Reply> daemon;
+  private final DockerApi daemon;
   private final ServerReport.Builder report = ServerReport.newBuilder();
 
-  private ServerSurvey(Function<String, Daemon.Reply> daemon) {
+  private ServerSurvey(DockerApi daemon) {
     this.daemon = daemon;
   }
 
-  /**
-   * Null unless the server is part of a swarm. A manager's report has the swarm too.
-   *
-   * @param daemon sends a GET request that must succeed
-   */
-  public static ServerReport.@Nullable Builder of(Function<String, Daemon.Reply> daemon) {
-    Json info = daemon.apply("/info").json();
-    if (info.text("Swarm", "NodeID").isEmpty()) {
+  /** Null unless the server is part of a swarm. A manager's report has the swarm too. */
+  public static ServerReport.@Nullable Builder of(DockerApi daemon) {
+    DockerInfo info = daemon.info();
+    if (info.swarm().nodeId().isEmpty()) {
       return null;
     }
     ServerSurvey survey = new ServerSurvey(daemon);
-    survey.report.setServerId(info.text("Swarm", "NodeID"));
-    if (info.flag("Swarm", "ControlAvailable")) {
+    survey.report.setServerId(info.swarm().nodeId());
+    if (info.swarm().isManager()) {
       survey.report.setSwarm(SwarmSurvey.of(daemon));
     }
     survey.addVolumes();
     // The containerd image store gives a digest to local builds too.
-    survey.addImages(!info.at("DriverStatus").toString().contains("io.containerd.snapshotter"));
+    survey.addImages(!info.hasContainerdImageStore());
     survey.addMounts();
     return survey.report;
   }
@@ -59,11 +55,10 @@ public final class ServerSurvey {
   /** With this filter, Docker does not wait for any plugin. */
   private void addVolumes() {
     Map<String, LocalVolume> volumes = new TreeMap<>();
-    for (Json volume :
-        daemon.apply("/volumes?" + Daemon.filter("driver", "local")).json().list("Volumes")) {
-      String name = volume.text("Name");
-      if (!ANONYMOUS.matcher(name).matches()) {
-        boolean isOffDisk = SwarmSurvey.isOffDisk(volume.at("Options"));
+    for (DockerVolume volume : daemon.volumes(Daemon.filter("driver", "local")).volumes()) {
+      String name = volume.name();
+      if (!DockerVolume.isAnonymous(name)) {
+        boolean isOffDisk = SwarmSurvey.isOffDisk(volume.options());
         volumes.put(name, LocalVolume.newBuilder().setName(name).setIsOffDisk(isOffDisk).build());
       }
     }
@@ -72,56 +67,48 @@ public final class ServerSurvey {
 
   private void addImages(boolean doDigestsProveAPull) {
     Map<String, LocalImage> images = new TreeMap<>();
-    daemon
-        .apply("/images/json")
-        .forEach(
-            image -> {
-              List<String> tags =
-                  image.texts("RepoTags").stream().filter(ServerSurvey::isSet).sorted().toList();
-              boolean hasDigest = image.texts("RepoDigests").stream().anyMatch(ServerSurvey::isSet);
-              // Each update of a pulled image leaves one without a tag.
-              if (!tags.isEmpty() || !hasDigest || !doDigestsProveAPull) {
-                images.put(
-                    image.text("Id"),
-                    LocalImage.newBuilder()
-                        .addNames(image.text("Id"))
-                        .addAllNames(tags)
-                        .setIsPulled(hasDigest && doDigestsProveAPull)
-                        .build());
-              }
-            });
+    daemon.forEachImage(
+        image -> {
+          List<String> tags = image.tags().stream().sorted().toList();
+          boolean hasDigest = !image.digests().isEmpty();
+          // Each update of a pulled image leaves one without a tag.
+          if (!tags.isEmpty() || !hasDigest || !doDigestsProveAPull) {
+            images.put(
+                image.id(),
+                LocalImage.newBuilder()
+                    .addNames(image.id())
+                    .addAllNames(tags)
+                    .setIsPulled(hasDigest && doDigestsProveAPull)
+                    .build());
+          }
+        });
     report.addAllImages(limited(images));
-  }
-
-  private static boolean isSet(String name) {
-    return !name.startsWith("<none>");
   }
 
   private void addMounts() {
     Map<String, TaskMount> mounts = new TreeMap<>();
-    daemon
-        .apply("/containers/json")
-        .forEach(
-            container -> {
-              String service = container.text("Labels", "com.docker.swarm.service.id");
-              for (Json json : container.list("Mounts")) {
-                if (!service.isEmpty() && json.text("Type").equals("volume")) {
-                  Mount mount = describe(json);
-                  mounts.put(
-                      service + " " + mount.getTarget() + " " + mount.getSource(),
-                      TaskMount.newBuilder().setServiceId(service).setMount(mount).build());
-                }
-              }
-            });
+    daemon.forEachContainer(
+        DockerApi.ALL,
+        container -> {
+          String service = container.label(ContainerSummary.SERVICE_ID_LABEL);
+          for (MountPoint point : container.mounts()) {
+            if (!service.isEmpty() && point.isVolume()) {
+              Mount mount = describe(point);
+              mounts.put(
+                  service + " " + mount.getTarget() + " " + mount.getSource(),
+                  TaskMount.newBuilder().setServiceId(service).setMount(mount).build());
+            }
+          }
+        });
     report.addAllMounts(limited(mounts));
   }
 
-  private static Mount describe(Json mount) {
+  private static Mount describe(MountPoint mount) {
     return Mount.newBuilder()
-        .setSource(ANONYMOUS.matcher(mount.text("Name")).matches() ? "" : mount.text("Name"))
-        .setTarget(mount.text("Destination"))
-        .setIsReadOnly(!mount.flag("RW"))
-        .setDriver(mount.text("Driver"))
+        .setSource(mount.isAnonymous() ? "" : mount.name())
+        .setTarget(mount.destination())
+        .setIsReadOnly(!mount.isWritable())
+        .setDriver(mount.driver())
         .build();
   }
 

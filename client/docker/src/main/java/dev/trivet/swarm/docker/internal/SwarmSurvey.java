@@ -3,19 +3,20 @@ package dev.trivet.swarm.docker.internal;
 import dev.trivet.proto.internal.services.Mount;
 import dev.trivet.proto.internal.services.ServiceSpec;
 import dev.trivet.proto.internal.services.Swarm;
-import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import java.time.Instant;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.TaskSpec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Describes a swarm's servers and services. The same swarm gives the same bytes. */
 public final class SwarmSurvey {
@@ -35,16 +36,11 @@ public final class SwarmSurvey {
 
   private SwarmSurvey() {}
 
-  /**
-   * Asks a manager.
-   *
-   * @param manager sends a GET request that must succeed
-   */
-  public static Swarm of(Function<String, Daemon.Reply> manager) {
+  /** Asks a manager. */
+  public static Swarm of(DockerApi manager) {
     SwarmSurvey survey = new SwarmSurvey();
-    Swarm.Builder swarm =
-        Swarm.newBuilder().setId(manager.apply("/info").json().text("Swarm", "Cluster", "ID"));
-    manager.apply("/nodes").forEach(node -> survey.servers.add(new SwarmNode(node)));
+    Swarm.Builder swarm = Swarm.newBuilder().setId(manager.info().swarm().clusterId());
+    survey.servers.addAll(manager.swarm().nodes());
     survey.servers.sort(Comparator.comparing(SwarmNode::hostname).thenComparing(SwarmNode::id));
     for (SwarmNode server : survey.servers) {
       String number = server.label("trivet");
@@ -56,7 +52,7 @@ public final class SwarmSurvey {
           .setIsUsable(server.isUsable())
           .setMember(number.matches("[0-9]+") ? "n" + number : "");
     }
-    manager.apply("/services").forEach(service -> survey.add(new Service(service)));
+    manager.swarm().forEachService(survey::add);
     survey.services.sort(Comparator.comparing(ServiceSpec::getName));
     int bytes = 0;
     for (ServiceSpec service : survey.services) {
@@ -69,30 +65,23 @@ public final class SwarmSurvey {
   }
 
   private void add(Service service) {
-    Json spec = service.json().at("Spec");
-    boolean isJob = spec.has("Mode", "ReplicatedJob") || spec.has("Mode", "GlobalJob");
-    if (isJob || isOwn(service)) {
+    var spec = service.spec();
+    if (spec.isJob() || isOwn(service)) {
       return;
     }
-    List<String> constraints = spec.texts("TaskTemplate", "Placement", "Constraints");
+    TaskSpec task = spec.task();
+    List<String> constraints = task.constraints();
     ServiceSpec.Builder described =
         ServiceSpec.newBuilder()
             .setId(service.id())
             .setName(service.name())
-            .setCreatedMillis(Instant.parse(service.json().text("CreatedAt")).toEpochMilli())
-            .setIsGlobal(spec.has("Mode", "Global"))
-            .setReplicas(
-                Math.clamp(spec.number("Mode", "Replicated", "Replicas"), 0, Integer.MAX_VALUE))
-            .setStartsFirst(
-                Stream.of("UpdateConfig", "RollbackConfig")
-                    .anyMatch(config -> spec.text(config, "Order").equals("start-first")))
+            .setCreatedMillis(service.createdAt().toEpochMilli())
+            .setIsGlobal(spec.isGlobal())
+            .setReplicas(Math.clamp(spec.replicas(), 0, Integer.MAX_VALUE))
+            .setStartsFirst(spec.updateStartsFirst() || spec.rollbackStartsFirst())
             .setLocalImage(localImage(service.image()))
-            .setAlwaysRestarts(
-                spec.text("TaskTemplate", "RestartPolicy", "Condition").matches("|any")
-                    && spec.number("TaskTemplate", "RestartPolicy", "MaxAttempts") == 0)
-            .setMaxReplicasPerServer(
-                Math.clamp(
-                    spec.number("TaskTemplate", "Placement", "MaxReplicas"), 0, Integer.MAX_VALUE))
+            .setAlwaysRestarts(task.restartsAfterSuccess() && task.maxRestartAttempts() == 0)
+            .setMaxReplicasPerServer(Math.clamp(task.maxReplicasPerNode(), 0, Integer.MAX_VALUE))
             .addAllConstraints(constraints);
     for (int index = 0; index < servers.size(); index++) {
       SwarmNode server = servers.get(index);
@@ -101,13 +90,13 @@ public final class SwarmSurvey {
       }
     }
     // Compose's "labels" and "deploy.labels" are easily confused, so both count.
-    addMarks(described, spec.at("Labels", MARK));
-    addMarks(described, service.container().at("Labels", MARK));
-    for (Json mount : service.container().list("Mounts")) {
+    addMarks(described, spec.labels().get(MARK));
+    addMarks(described, service.container().labels().get(MARK));
+    for (MountSpec mount : service.container().mounts()) {
       described.addMounts(describe(mount));
-      Json mark = mount.at("VolumeOptions", "Labels", MARK);
-      if (mark.has() && YES.contains(mark.text().strip().toLowerCase(Locale.ROOT))) {
-        described.addMarkedMounts(path(mount.text("Target")));
+      String mark = mount.volumeLabels().get(MARK);
+      if (mark != null && YES.contains(mark.strip().toLowerCase(Locale.ROOT))) {
+        described.addMarkedMounts(path(mount.target()));
       }
     }
     services.add(described.build());
@@ -116,44 +105,40 @@ public final class SwarmSurvey {
   /** A stack that was deployed by hand may have any name. */
   public static boolean isOwn(Service service) {
     return OWN_SERVICE.matcher(service.name()).matches()
-        || (service.container().texts("Args").contains("serve")
-            && service.container().list("Mounts").stream()
-                .anyMatch(mount -> mount.text("Target").equals(NODE_DATA)));
+        || (service.container().arguments().contains("serve")
+            && service.container().mounts().stream()
+                .anyMatch(mount -> mount.target().equals(NODE_DATA)));
   }
 
-  private static void addMarks(ServiceSpec.Builder service, Json label) {
-    String word = label.text().strip().toLowerCase(Locale.ROOT);
-    if (!label.has() || NO.contains(word)) {
+  private static void addMarks(ServiceSpec.Builder service, @Nullable String label) {
+    if (label == null) {
       return;
     }
+    String word = label.strip().toLowerCase(Locale.ROOT);
     if (YES.contains(word)) {
       service.setIsMarkedLocal(true);
-    } else {
-      Stream.of(label.text().split(",", -1))
+    } else if (!NO.contains(word)) {
+      Stream.of(label.split(",", -1))
           .map(String::strip)
           .filter(mark -> !mark.isEmpty())
           .forEach(mark -> service.addMarkedMounts(path(mark)));
     }
   }
 
-  private static Mount describe(Json mount) {
-    String type = mount.text("Type");
-    // Docker's API takes a mount without a type for a bind mount.
-    boolean isBind = type.equals("bind") || type.isEmpty();
-    Json driver = mount.at("VolumeOptions", "DriverConfig");
+  private static Mount describe(MountSpec mount) {
     return Mount.newBuilder()
-        .setIsBind(isBind)
-        .setSource(path(mount.text("Source")))
-        .setTarget(path(mount.text("Target")))
-        .setIsReadOnly(mount.flag("ReadOnly"))
-        .setDriver(isBind || type.equals("volume") ? driver.text("Name") : type)
-        .setIsOffDisk(isOffDisk(driver.at("Options")))
+        .setIsBind(mount.isBind())
+        .setSource(path(mount.source()))
+        .setTarget(path(mount.target()))
+        .setIsReadOnly(mount.isReadOnly())
+        .setDriver(mount.isBind() || mount.isVolume() ? mount.driver() : mount.type())
+        .setIsOffDisk(isOffDisk(mount.driverOptions()))
         .build();
   }
 
   /** Whether the options of a local volume mount something other than a disk of the server. */
-  static boolean isOffDisk(Json options) {
-    return options.text("type").matches("nfs4?|cifs|smb3|ceph|glusterfs|tmpfs");
+  static boolean isOffDisk(Map<String, String> options) {
+    return options.getOrDefault("type", "").matches("nfs4?|cifs|smb3|ceph|glusterfs|tmpfs");
   }
 
   private static String path(String text) {

@@ -4,15 +4,19 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerInfo;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class LocalDocker {
   /** A manager without a leader keeps a request waiting. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-
-  private static final String TASK_LABEL = "com.docker.swarm.task.id";
-  private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
 
   private final DaemonAddress address;
 
@@ -48,22 +49,19 @@ final class LocalDocker {
   }
 
   Self self() {
-    Json swarm = get("/info").at("Swarm");
-    if (swarm.text("LocalNodeState").equals("inactive")) {
+    DockerInfo.Membership swarm = read(DockerApi::info).swarm();
+    if (swarm.isInactive()) {
       return new Self("", false);
     }
-    if (swarm.text("NodeID").isEmpty()) {
-      throw ErrorCode.DOCKER_FAILED.exception(
-          "this server's swarm is " + swarm.text("LocalNodeState"));
+    if (swarm.nodeId().isEmpty()) {
+      throw ErrorCode.DOCKER_FAILED.exception("this server's swarm is " + swarm.state());
     }
-    return new Self(swarm.text("NodeID"), swarm.flag("ControlAvailable"));
+    return new Self(swarm.nodeId(), swarm.isManager());
   }
 
   /** As HOST:PORT. */
   List<String> managerAddresses() {
-    return get("/info").at("Swarm", "RemoteManagers").list().stream()
-        .map(manager -> manager.text("Addr"))
-        .toList();
+    return read(DockerApi::info).swarm().managerAddresses();
   }
 
   /**
@@ -72,23 +70,20 @@ final class LocalDocker {
    */
   List<Task> startingTasks(String serverId, String volume) {
     return tasks("node", serverId).stream()
-        .filter(task -> !ServiceView.hasStopped(task) && !task.state().equals("running"))
+        .filter(task -> !task.hasStopped() && task.state() != Task.State.RUNNING)
         .filter(task -> ServiceView.volumesOf(task).contains(volume))
-        .sorted(Comparator.comparing(ServiceView::createdAt))
+        .sorted(Comparator.comparing(Task::createdAt))
         .toList();
   }
 
   @Nullable Service service(String id) {
-    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      Json found = daemon.find("/services/" + id);
-      return found == null ? null : new Service(found);
-    }
+    return read(docker -> Optional.ofNullable(docker.swarm().findService(id))).orElse(null);
   }
 
   /** The service is read last, so that it is not older than any of the tasks. */
   ServiceView view(String serviceId) {
     long requested = System.nanoTime();
-    List<SwarmNode> servers = get("/nodes").list().stream().map(SwarmNode::new).toList();
+    List<SwarmNode> servers = read(docker -> docker.swarm().nodes());
     List<Task> tasks;
     try {
       tasks = tasks("service", serviceId);
@@ -106,21 +101,19 @@ final class LocalDocker {
    * Needs no swarm. It lists, because Docker locks a container against inspection while it starts.
    */
   boolean hasStarted(String taskId) {
-    return get("/containers/json?all=1&" + Daemon.filter("label", TASK_LABEL + "=" + taskId))
-        .list()
-        .stream()
-        .anyMatch(container -> !container.text("State").equals("created"));
+    String query = "all=1&" + Daemon.filter("label", ContainerSummary.TASK_LABEL + "=" + taskId);
+    return read(docker -> docker.containers(query)).stream().anyMatch(ContainerSummary::hasStarted);
   }
 
   List<RunningTask> runningWith(String volume) {
-    return get("/containers/json?" + Daemon.filter("volume", volume)).list().stream()
-        .filter(container -> container.has("Labels", TASK_LABEL))
+    return read(docker -> docker.containers(Daemon.filter("volume", volume))).stream()
+        .filter(container -> container.labels().containsKey(ContainerSummary.TASK_LABEL))
         .map(
             container ->
                 new RunningTask(
-                    container.text("Id"),
-                    container.text("Labels", TASK_LABEL),
-                    container.text("Labels", SERVICE_LABEL)))
+                    container.id(),
+                    container.label(ContainerSummary.TASK_LABEL),
+                    container.label(ContainerSummary.SERVICE_ID_LABEL)))
         .toList();
   }
 
@@ -134,12 +127,12 @@ final class LocalDocker {
   }
 
   private List<Task> tasks(String filter, String value) {
-    return get("/tasks?" + Daemon.filter(filter, value)).list().stream().map(Task::new).toList();
+    return read(docker -> docker.swarm().tasks(Daemon.filter(filter, value)));
   }
 
-  private Json get(String path) {
+  private <T> T read(Function<DockerApi, T> request) {
     try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      return daemon.get(path);
+      return request.apply(new DockerApi(daemon));
     }
   }
 }

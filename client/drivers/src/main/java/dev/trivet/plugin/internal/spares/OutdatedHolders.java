@@ -3,11 +3,11 @@ package dev.trivet.plugin.internal.spares;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -58,7 +58,7 @@ final class OutdatedHolders {
 
   private void check(LocalDocker.RunningTask running) {
     Service service = docker.service(running.serviceId());
-    if (service == null || !ServiceView.isUpdating(service)) {
+    if (service == null || !service.isUpdating()) {
       return;
     }
     ServiceView view = docker.view(running.serviceId());
@@ -78,17 +78,19 @@ final class OutdatedHolders {
         && view.isOutdated(holder)
         && view.placed().stream()
             .anyMatch(
-                task -> !view.isOutdated(task) && task.state().matches("preparing|ready|starting"));
+                task ->
+                    !view.isOutdated(task)
+                        && task.isIn(Task.State.PREPARING, Task.State.READY, Task.State.STARTING));
   }
 
   private void stop(String containerId, Task task) {
-    Json grace = task.json().at("Spec", "ContainerSpec", "StopGracePeriod");
+    Duration grace = Objects.requireNonNullElse(task.container().stopGracePeriod(), DEFAULT_GRACE);
     LOG.info(
         getMarker("OutdatedHolders.stopping"),
         "stopping task {}, because its service is being updated",
         task.id());
     try {
-      docker.stop(containerId, grace.has() ? Duration.ofNanos(grace.number()) : DEFAULT_GRACE);
+      docker.stop(containerId, grace);
     } catch (TrivetException e) {
       LOG.warn(
           getMarker("OutdatedHolders.stop-failed"),

@@ -7,7 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.DeferredLinks;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -221,7 +221,7 @@ final class Replica {
     long now = System.nanoTime();
     boolean isRenewable = !view.isUpdating() && now - view.requestedNanos() < RECENT.toNanos();
     boolean isLocked =
-        view.task(task.id()).filter(own -> own.state().equals("starting")).isPresent();
+        view.task(task.id()).filter(own -> own.state() == Task.State.STARTING).isPresent();
     if (isLocked && now - beganNanos > LOCKED_LIMIT.toNanos() && isRenewable) {
       return Optional.of("Docker has locked its container for too long; swarm starts another");
     }
@@ -301,8 +301,7 @@ final class Replica {
         && !watch.isDaemonGone()
         && System.nanoTime() - began < START_LIMIT.toNanos()) {
       ServiceView view = watch.view();
-      if (view != null
-          && view.task(task.id()).filter(found -> !ServiceView.hasStopped(found)).isEmpty()) {
+      if (view != null && view.task(task.id()).filter(found -> !found.hasStopped()).isEmpty()) {
         return;
       }
       probe.abortGossip();

@@ -3,7 +3,7 @@ package dev.trivet.plugin.internal.spares;
 import com.google.common.net.HostAndPort;
 import com.google.common.net.InetAddresses;
 import dev.trivet.mount.kernel.TcpConnection;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -41,7 +41,7 @@ final class ServerProbe {
   private final Set<String> silentHosts = new HashSet<>();
 
   boolean isAlive(SwarmNode server) {
-    String address = server.json().text("ManagerStatus", "Addr");
+    String address = server.managerAddress();
     results.values().removeIf(result -> result.validUntilNanos() - System.nanoTime() < 0);
     if (address.isEmpty()) {
       return false;

@@ -1,8 +1,9 @@
 package dev.trivet.plugin.internal.spares;
 
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -27,11 +28,7 @@ record ServiceView(
   }
 
   boolean isUpdating() {
-    return service != null && isUpdating(service);
-  }
-
-  static boolean isUpdating(Service service) {
-    return service.json().text("UpdateStatus", "State").matches("updating|rollback_started");
+    return service != null && service.isUpdating();
   }
 
   /**
@@ -40,32 +37,24 @@ record ServiceView(
   boolean isOutdated(Task task) {
     if (service == null
         || !service.isCurrent(task)
-        || task.json().number("Spec", "ForceUpdate")
-            != service.json().number("Spec", "TaskTemplate", "ForceUpdate")) {
+        || task.spec().forceUpdate() != service.spec().task().forceUpdate()) {
       return true;
     }
-    String started = service.json().text("UpdateStatus", "StartedAt");
-    return isUpdating() && !started.isEmpty() && createdAt(task).isBefore(Instant.parse(started));
+    Service.Update update = service.update();
+    Instant started = update == null ? null : update.startedAt();
+    return isUpdating() && started != null && task.createdAt().isBefore(started);
   }
 
   /** The tasks that the swarm wants on a server that is up, oldest first. */
   List<Task> placed() {
     return tasks.stream()
-        .filter(task -> task.isWanted() && !hasStopped(task))
+        .filter(task -> task.isWanted() && !task.hasStopped())
         .filter(
             task ->
                 servers.stream()
                     .anyMatch(server -> server.id().equals(task.nodeId()) && !server.isDown()))
-        .sorted(Comparator.comparing(ServiceView::createdAt))
+        .sorted(Comparator.comparing(Task::createdAt))
         .toList();
-  }
-
-  static Instant createdAt(Task task) {
-    return Instant.parse(task.json().text("CreatedAt"));
-  }
-
-  static boolean hasStopped(Task task) {
-    return task.hasEnded() || task.state().matches("shutdown|orphaned|remove");
   }
 
   /**
@@ -73,9 +62,9 @@ record ServiceView(
    * for each task.
    */
   static List<String> volumesOf(Task task) {
-    return task.json().list("Spec", "ContainerSpec", "Mounts").stream()
-        .filter(mount -> mount.text("Type").equals("volume"))
-        .map(mount -> mount.text("Source"))
+    return task.container().mounts().stream()
+        .filter(MountSpec::isVolume)
+        .map(MountSpec::source)
         .filter(name -> !name.isEmpty() && !name.contains("{{"))
         .distinct()
         .sorted()

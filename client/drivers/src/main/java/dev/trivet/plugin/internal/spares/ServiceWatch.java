@@ -1,7 +1,7 @@
 package dev.trivet.plugin.internal.spares;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -72,7 +72,7 @@ final class ServiceWatch implements AutoCloseable {
   private void look() {
     try {
       hasStarted = docker.hasStarted(task.id());
-      view = docker.view(task.json().text("ServiceID"));
+      view = docker.view(task.serviceId());
     } catch (TrivetException e) {
       isDaemonGone = LocalDocker.isDaemonGone(e);
       LOG.debug("failed to ask Docker about task {}: {}", task.id(), e.getMessage());

@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.kernel.DeferredLinks;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +56,7 @@ final class TakeoverRule {
   /** Why the task must never start; empty if it may. */
   Optional<String> objection(ServiceView view) {
     Optional<Task> task =
-        view.task(taskId).filter(found -> found.isWanted() && !ServiceView.hasStopped(found));
+        view.task(taskId).filter(found -> found.isWanted() && !found.hasStopped());
     if (view.service() == null || task.isEmpty()) {
       return Optional.of("swarm no longer wants it");
     }
@@ -78,7 +78,7 @@ final class TakeoverRule {
     Decision decision =
         held.isEmpty() ? whenFree(view, own, nowNanos) : whenLate(view, own, held, nowNanos);
     // Swarm prepares a task before it lets it start.
-    return decision == Decision.MOUNT && !own.json().text("DesiredState").equals("running")
+    return decision == Decision.MOUNT && own.desiredState() != Task.State.RUNNING
         ? Decision.ASK_SWARM
         : decision;
   }
@@ -148,7 +148,7 @@ final class TakeoverRule {
   /** The caller has checked that no container of this server uses the volume. */
   private boolean isHolderGone(ServiceView view, Task own, VolumeRecord volume) {
     Optional<Task> holder = holderOf(view, volume);
-    if (holder.filter(ServiceView::hasStopped).isPresent()) {
+    if (holder.filter(Task::hasStopped).isPresent()) {
       return true;
     }
     return view.servers().stream()

@@ -11,9 +11,9 @@ import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.log.Workload;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -38,7 +38,7 @@ final class TakeoverRuleTest {
   private final TakeoverRule rule =
       new TakeoverRule("s2", server -> responding.contains(server.id()));
   private final Json service = Json.parse("{Spec: {TaskTemplate: {ContainerSpec: {Image: old}}}}");
-  private final Map<String, Task> tasks = new LinkedHashMap<>();
+  private final Map<String, Json> tasks = new LinkedHashMap<>();
   private long nowNanos = 1;
   private ServiceView view = startService();
 
@@ -52,14 +52,13 @@ final class TakeoverRuleTest {
   private void addTask(String id, String server, String image, String state, int second) {
     tasks.put(
         id,
-        new Task(
-            Json.parse(
-                "{ID: %s, NodeID: %s, DesiredState: running, Status: {State: %s}, Spec: {ContainerSpec: {Image: %s}}, CreatedAt: '%s'}"
-                    .formatted(id, server, state, image, Instant.ofEpochSecond(second)))));
+        Json.parse(
+            "{ID: %s, NodeID: %s, DesiredState: running, Status: {State: %s}, Spec: {ContainerSpec: {Image: %s}}, CreatedAt: '%s'}"
+                .formatted(id, server, state, image, Instant.ofEpochSecond(second))));
   }
 
   private void shutDown(String id) {
-    requireNonNull(tasks.get(id)).json().put("DesiredState", "shutdown");
+    requireNonNull(tasks.get(id)).put("DesiredState", "shutdown");
   }
 
   private void beginUpdate(String image) {
@@ -73,12 +72,12 @@ final class TakeoverRuleTest {
         Stream.of("n1", "n2", "n3")
             .map(
                 name ->
-                    new SwarmNode(
+                    PartialResponses.node(
                         Json.parse("{ID: %1$s, Description: {Hostname: %1$s}}".formatted(name))))
             .toList();
     return new ServiceView(
-        new Service(service.copy()),
-        tasks.values().stream().map(task -> new Task(task.json().copy())).toList(),
+        PartialResponses.service(service),
+        tasks.values().stream().map(PartialResponses::task).toList(),
         servers,
         ++nowNanos);
   }
@@ -177,7 +176,7 @@ final class TakeoverRuleTest {
   @Test
   void anUpdateStartsItsFirstTaskOnceTheOthersAreReplaced() {
     beginUpdate("new");
-    Task holder = requireNonNull(tasks.get("h1"));
+    Task holder = view.task("h1").orElseThrow();
     assertThat(OutdatedHolders.mustStop(askSwarm(), holder)).isFalse();
     addTask("s2", "n2", "new", "preparing", 11);
     assertThat(OutdatedHolders.mustStop(askSwarm(), holder)).isTrue();

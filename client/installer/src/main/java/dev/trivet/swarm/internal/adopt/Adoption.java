@@ -3,9 +3,11 @@ package dev.trivet.swarm.internal.adopt;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerNetwork;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.Deployment;
@@ -76,7 +78,7 @@ public final class Adoption {
                 request.stackFile(), project.directory().resolve(stack + ".stack.yml")),
             stack);
     this.old = new OldContainers(session, project);
-    this.nodeId = daemon.get("/info").text("Swarm", "NodeID");
+    this.nodeId = session.managerId();
   }
 
   /** A dry run ends once the stack file is written. */
@@ -198,8 +200,8 @@ public final class Adoption {
   private boolean isDeployed(Checkpoint checkpoint) {
     return checkpoint.mayBeInUse()
         && OldContainers.servicesOf(session, stack).stream()
-            .flatMap(service -> service.container().list("Mounts").stream())
-            .anyMatch(mount -> checkpoint.volumes().contains(mount.text("Source")));
+            .flatMap(service -> service.container().mounts().stream())
+            .anyMatch(mount -> checkpoint.volumes().contains(mount.source()));
   }
 
   private void requireStack(boolean isResumed) {
@@ -216,23 +218,25 @@ public final class Adoption {
   }
 
   private Inventory inventory(List<Container> containers, Set<String> jobs) {
-    Map<String, Json> volumes = new HashMap<>();
-    daemon
-        .get("/volumes")
-        .list("Volumes")
-        .forEach(volume -> volumes.put(volume.text("Name"), volume));
+    Map<String, DockerVolume> volumes = new HashMap<>();
+    session
+        .docker()
+        .volumes(DockerApi.ALL)
+        .volumes()
+        .forEach(volume -> volumes.put(volume.name(), volume));
     Set<String> networks = new HashSet<>();
     long mtu = Networks.DEFAULT_MTU;
-    for (Json network : daemon.get("/networks?" + Daemon.filter("scope", "swarm")).list()) {
-      networks.add(network.text("Name"));
-      if (network.text("Labels", OldContainers.STACK_LABEL).equals(Deployment.STACK)
-          && network.has("Options", Networks.MTU_OPTION)) {
-        mtu = network.number("Options", Networks.MTU_OPTION);
+    for (DockerNetwork network : session.swarm().networks()) {
+      networks.add(network.name());
+      String option = network.spec().options().get(Networks.MTU_OPTION);
+      if (option != null
+          && Deployment.STACK.equals(network.spec().labels().get(OldContainers.STACK_LABEL))) {
+        mtu = Long.parseLong(option);
       }
     }
     Set<Long> ports =
-        deployment.anyNode().json().list("Spec", "EndpointSpec", "Ports").stream()
-            .map(port -> port.number("PublishedPort"))
+        deployment.anyNode().spec().ports().stream()
+            .map(port -> (long) port.published())
             .collect(Collectors.toSet());
     return new Inventory(
         containers,
@@ -242,9 +246,8 @@ public final class Adoption {
         name ->
             Optional.of(name)
                 .filter(each -> each.matches("\\w[\\w.:/@-]*"))
-                .map(each -> daemon.find("/images/" + each + "/json")),
-        new Inventory.Swarm(
-            daemon.get("/nodes/" + nodeId).text("Description", "Hostname"), networks, mtu, ports));
+                .map(each -> session.docker().findImage(each)),
+        new Inventory.Swarm(session.swarm().node(nodeId).hostname(), networks, mtu, ports));
   }
 
   /** Shows the plan, writes its files, and fails unless it can be carried out. */

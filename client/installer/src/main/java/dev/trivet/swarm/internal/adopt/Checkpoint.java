@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmConfig;
 import java.util.Base64;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +29,7 @@ record Checkpoint(String origin, Set<String> volumes, Set<String> jobs, boolean 
 
   static Optional<Checkpoint> read(Daemon manager, String stack) {
     return find(manager, stack)
-        .map(config -> Json.parse(config.text("Spec", "Labels", LABEL)))
+        .map(config -> Json.parse(config.labels().getOrDefault(LABEL, "")))
         .map(
             state ->
                 new Checkpoint(
@@ -57,22 +58,19 @@ record Checkpoint(String origin, Set<String> volumes, Set<String> jobs, boolean 
                     .encodeToString("An unfinished 'trivet swarm adopt'.".getBytes(UTF_8)));
     String path =
         find(manager, stack)
-            .map(
-                old ->
-                    "/configs/%s/update?version=%d"
-                        .formatted(old.text("ID"), old.number("Version", "Index")))
+            .map(old -> "/configs/%s/update?version=%d".formatted(old.id(), old.version()))
             .orElse("/configs/create");
     manager.require("POST", path, spec);
   }
 
   static void remove(Daemon manager, String stack) {
-    find(manager, stack).ifPresent(config -> manager.delete("/configs/" + config.text("ID")));
+    find(manager, stack).ifPresent(config -> manager.delete("/configs/" + config.id()));
   }
 
-  private static Optional<Json> find(Daemon manager, String stack) {
-    List<Json> configs = manager.get("/configs?" + Daemon.filter("label", LABEL)).list();
-    return configs.stream()
-        .filter(each -> each.text("Spec", "Name").equals(nameOf(stack)))
-        .findFirst();
+  private static Optional<SwarmConfig> find(Daemon manager, String stack) {
+    return new SwarmApi(manager)
+        .configs(Daemon.filter("label", LABEL)).stream()
+            .filter(each -> each.name().equals(nameOf(stack)))
+            .findFirst();
   }
 }

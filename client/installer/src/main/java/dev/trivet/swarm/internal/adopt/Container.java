@@ -1,29 +1,26 @@
 package dev.trivet.swarm.internal.adopt;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerContainer;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
 import java.util.List;
 
 /** An old container of a service, as Docker inspects it. */
-public record Container(String service, Json json) {
+public record Container(String service, DockerContainer inspected) {
   String id() {
-    return json.text("Id");
+    return inspected.id();
   }
 
   String name() {
-    return json.text("Name").replaceFirst("^/", "");
+    return inspected.name();
   }
 
   /** Also while it is paused or restarts. */
   boolean isRunning() {
-    return json.flag("State", "Running");
+    return inspected.state().isRunning();
   }
 
   /** Its volumes and bind mounts. */
-  List<Json> mounts() {
-    return json.list("Mounts").stream().filter(each -> !each.text("Type").equals("tmpfs")).toList();
-  }
-
-  static boolean isAnonymous(Json mount) {
-    return mount.text("Name").matches("[0-9a-f]{64}");
+  List<MountPoint> mounts() {
+    return inspected.mounts().stream().filter(each -> !each.type().equals("tmpfs")).toList();
   }
 }

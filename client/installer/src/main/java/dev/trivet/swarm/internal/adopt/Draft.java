@@ -1,8 +1,11 @@
 package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** One service on its way into the stack file. */
 final class Draft {
@@ -14,8 +17,8 @@ final class Draft {
   final Json target = Json.object();
   final List<Container> containers;
 
-  /** As Docker inspects it; empty if this server does not have it. */
-  Json image = Json.object();
+  /** Null if this server does not have it. */
+  @Nullable DockerImage image;
 
   /** Whether its data keeps it on one server. */
   boolean isPinned;
@@ -24,6 +27,16 @@ final class Draft {
     this.name = name;
     this.source = source;
     this.containers = containers;
+  }
+
+  /** The variables that its image sets, if that is known. */
+  Map<String, String> imageVariables() {
+    return image == null ? Map.of() : Settings.entries(image.environment());
+  }
+
+  /** The paths at which its image declares volumes, if that is known. */
+  List<String> imageVolumes() {
+    return image == null ? List.of() : image.volumes();
   }
 
   boolean isGlobal() {

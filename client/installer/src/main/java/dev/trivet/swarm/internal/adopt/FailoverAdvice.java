@@ -59,28 +59,28 @@ final class FailoverAdvice {
         .replaceFirst(":.*", "");
   }
 
-  private static Optional<Database> databaseOf(Json service, Json image) {
-    Map<String, String> variables = Settings.entries(image.at("Config", "Env"));
+  private static Optional<Database> databaseOf(Json service, Map<String, String> imageVariables) {
     return Stream.of(Database.values())
         .filter(
             each ->
-                imageNameOf(service).matches(each.images) || variables.containsKey(each.variable))
+                imageNameOf(service).matches(each.images)
+                    || imageVariables.containsKey(each.variable))
         .findFirst();
   }
 
   /** For a service as Compose resolved it. */
   static boolean isDatabase(Json service) {
-    return databaseOf(service, Json.object()).isPresent();
+    return databaseOf(service, Map.of()).isPresent();
   }
 
   /** A database that may move gets a spare on each of two other servers. */
   static boolean getsSpares(Draft service) {
-    return !service.isPinned && databaseOf(service.source, service.image).isPresent();
+    return !service.isPinned && databaseOf(service.source, service.imageVariables()).isPresent();
   }
 
   /** Whether the service is a database, and writes its files to this volume of the stack. */
   static boolean keepsDatabaseIn(Draft service, String key) {
-    return databaseOf(service.source, service.image).isPresent()
+    return databaseOf(service.source, service.imageVariables()).isPresent()
         && service.target.list("volumes").stream()
             .map(Mount::parse)
             .filter(mount -> mount.source().equals(key) && !mount.isReadOnly())
@@ -124,7 +124,7 @@ final class FailoverAdvice {
     if (!volumes.isEmpty() && !service.isPinned) {
       unpin(service);
     }
-    Optional<Database> database = databaseOf(service.source, service.image);
+    Optional<Database> database = databaseOf(service.source, service.imageVariables());
     if (database.isEmpty() || volumes.isEmpty()) {
       return;
     }

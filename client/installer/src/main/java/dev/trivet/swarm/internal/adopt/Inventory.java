@@ -1,6 +1,7 @@
 package dev.trivet.swarm.internal.adopt;
 
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerImage;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,8 +20,8 @@ public record Inventory(
     List<Container> containers,
     Set<String> jobs,
     Map<String, String> elsewhere,
-    Map<String, Json> volumes,
-    Function<String, Optional<Json>> images,
+    Map<String, DockerVolume> volumes,
+    Function<String, Optional<DockerImage>> images,
     Swarm swarm) {
   /**
    * The swarm that gets the stack.

@@ -2,9 +2,12 @@ package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import java.nio.file.Path;
@@ -46,27 +49,27 @@ final class OldContainers {
   static Optional<String> projectIn(Daemon daemon, Path directory) {
     List<String> names =
         labelled(daemon, PROJECT_LABEL + ".working_dir=" + directory).stream()
-            .map(container -> container.text("Labels", PROJECT_LABEL))
+            .map(container -> container.label(PROJECT_LABEL))
             .distinct()
             .toList();
     return names.size() == 1 ? Optional.of(names.getFirst()) : Optional.empty();
   }
 
-  private static List<Json> labelled(Daemon daemon, String label) {
-    return daemon.get("/containers/json?all=1&" + Daemon.filter("label", label)).list();
+  private static List<ContainerSummary> labelled(Daemon daemon, String label) {
+    return new DockerApi(daemon).containers("all=1&" + Daemon.filter("label", label));
   }
 
   List<Container> find() {
     List<Container> found = new ArrayList<>();
     if (project.isStack()) {
-      for (Json task : labelled(daemon, STACK_LABEL + "=" + project.name())) {
-        if (task.text("State").equals("running")) {
-          String service = task.text("Labels", "com.docker.swarm.service.name");
+      for (ContainerSummary task : labelled(daemon, STACK_LABEL + "=" + project.name())) {
+        if (task.isRunning()) {
+          String service = task.label(ContainerSummary.SERVICE_NAME_LABEL);
           found.add(inspect(task, service.replaceFirst("^" + project.name() + "_", "")));
         }
       }
-      for (Json holder : labelled(daemon, HOLDER_LABEL + "=" + project.name())) {
-        String service = holder.text("Labels", HELD_LABEL);
+      for (ContainerSummary holder : labelled(daemon, HOLDER_LABEL + "=" + project.name())) {
+        String service = holder.label(HELD_LABEL);
         if (found.stream().noneMatch(container -> container.service().equals(service))) {
           found.add(inspect(holder, service));
         }
@@ -74,24 +77,22 @@ final class OldContainers {
     } else {
       // A container inherits the project's label from an image that Compose has built.
       labelled(daemon, PROJECT_LABEL + "=" + project.name()).stream()
-          .filter(each -> each.text("Labels", "com.docker.compose.oneoff").equals("False"))
-          .forEach(
-              each -> found.add(inspect(each, each.text("Labels", "com.docker.compose.service"))));
+          .filter(each -> each.label("com.docker.compose.oneoff").equals("False"))
+          .forEach(each -> found.add(inspect(each, each.label("com.docker.compose.service"))));
     }
     found.sort(Comparator.comparing(Container::name));
     return found;
   }
 
-  private Container inspect(Json summary, String service) {
-    return new Container(service, daemon.get("/containers/" + summary.text("Id") + "/json"));
+  private Container inspect(ContainerSummary summary, String service) {
+    return new Container(service, session.docker().container(summary.id()));
   }
 
   /** The services that have ended by themselves while others go on running. */
   static Set<String> jobsAmong(List<Container> containers) {
     boolean isUp = containers.stream().anyMatch(Container::isRunning);
     return containers.stream()
-        .filter(each -> isUp && each.json().text("State", "Status").equals("exited"))
-        .filter(each -> each.json().number("State", "ExitCode") == 0)
+        .filter(each -> isUp && each.inspected().state().hasSucceeded())
         .map(Container::service)
         .collect(Collectors.toSet());
   }
@@ -119,29 +120,29 @@ final class OldContainers {
 
   static List<Service> servicesOf(SwarmSession session, String stack) {
     return session.swarm().services().stream()
-        .filter(service -> service.json().text("Spec", "Labels", STACK_LABEL).equals(stack))
+        .filter(service -> service.spec().label(STACK_LABEL).equals(stack))
         .toList();
   }
 
   /** The running containers, other than these, that can write to a directory which is copied. */
   List<String> otherWriters(Plan plan, List<Container> own) {
     List<String> problems = new ArrayList<>();
-    for (Json other : daemon.get("/containers/json").list()) {
-      if (own.stream().anyMatch(container -> container.id().equals(other.text("Id")))) {
+    for (ContainerSummary other : session.docker().containers(DockerApi.ALL)) {
+      if (own.stream().anyMatch(container -> container.id().equals(other.id()))) {
         continue;
       }
-      for (Json mount : other.list("Mounts")) {
-        Path path = Path.of(mount.text("Source"));
+      for (MountPoint mount : other.mounts()) {
+        Path path = Path.of(mount.source());
         for (Plan.Volume volume : plan.volumes()) {
           Path source = volume.source();
           if (source != null
-              && mount.flag("RW")
+              && mount.isWritable()
               && ((path.isAbsolute() && Storage.real(path).startsWith(Storage.real(source)))
-                  || (mount.has("Name")
-                      && source.endsWith(Path.of(mount.text("Name"), "_data"))))) {
+                  || (!mount.name().isEmpty()
+                      && source.endsWith(Path.of(mount.name(), "_data"))))) {
             problems.add(
                 "the container %s also writes to %s; stop it, or use --keep-local"
-                    .formatted(String.join(" ", other.texts("Names")).replace("/", ""), source));
+                    .formatted(other.name(), source));
           }
         }
       }
@@ -177,13 +178,13 @@ final class OldContainers {
 
   private void stopContainer(Container container) {
     String path = "/containers/" + container.id();
-    if (container.json().text("HostConfig", "RestartPolicy", "Name").equals("always")) {
+    if (container.inspected().restartPolicy().equals("always")) {
       // Otherwise it would start again with Docker, beside the stack.
       daemon.post(
           path + "/update", Json.of(Map.of("RestartPolicy", Map.of("Name", "unless-stopped"))));
     }
     if (container.isRunning()) {
-      long configured = container.json().number("Config", "StopTimeout");
+      long configured = container.inspected().stopTimeoutSeconds();
       String query =
           isDatabase(container) && configured < DATABASE_STOP_SECONDS
               ? "?t=" + DATABASE_STOP_SECONDS
@@ -205,9 +206,9 @@ final class OldContainers {
     daemon.post(
         "/containers/create?name=" + name,
         Json.object()
-            .put("Image", task.json().text("Image"))
+            .put("Image", task.inspected().imageId())
             .put("Entrypoint", List.of("never-started"))
-            .put("Env", task.json().at("Config", "Env"))
+            .put("Env", task.inspected().environment())
             .put("Labels", Map.of(HOLDER_LABEL, project.name(), HELD_LABEL, task.service()))
             .put(
                 "HostConfig",
@@ -218,28 +219,21 @@ final class OldContainers {
     String name = project.name() + "_" + service;
     session
         .progress()
-        .change(
-            "stop " + name,
-            () ->
-                session
-                    .swarm()
-                    .update(
-                        name,
-                        old -> old.json().child("Spec", "Mode", "Replicated").put("Replicas", 0)));
+        .change("stop " + name, () -> session.swarm().update(name, old -> old.setReplicas(0)));
     session
         .progress()
         .await(
             name + " has stopped",
             () ->
-                labelled(daemon, "com.docker.swarm.service.name=" + name).stream()
-                    .map(left -> "its container is " + left.text("State"))
+                labelled(daemon, ContainerSummary.SERVICE_NAME_LABEL + "=" + name).stream()
+                    .map(left -> "its container is " + left.state())
                     .toList());
   }
 
   /** Their volumes stay. */
   void removeHolders() {
     labelled(daemon, HOLDER_LABEL + "=" + project.name())
-        .forEach(holder -> daemon.delete("/containers/" + holder.text("Id")));
+        .forEach(holder -> daemon.delete("/containers/" + holder.id()));
   }
 
   /** The commands that start the old containers on the old data. */

@@ -1,6 +1,8 @@
 package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerImage;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,9 +128,9 @@ public final class Planner {
   /** Names exactly the image that runs: on another server, its tag may mean a newer version. */
   private void chooseImage(Draft service) {
     String declared = service.source.text("image");
-    Optional<Json> found =
+    Optional<DockerImage> found =
         Stream.concat(
-                service.containers.stream().map(container -> container.json().text("Image")),
+                service.containers.stream().map(container -> container.inspected().imageId()),
                 declared.isEmpty()
                     ? Stream.of("-", "_")
                         .map(separator -> project.name() + separator + service.name)
@@ -148,12 +150,13 @@ public final class Planner {
       }
       return;
     }
-    service.image = found.get();
+    DockerImage image = found.get();
+    service.image = image;
     String tagged = name.replaceFirst("@.*", "");
     String repository =
         tagged.replaceFirst(":[^/]*$", "").replaceFirst("^docker\\.io/(library/)?", "");
     Optional<String> digest =
-        service.image.texts("RepoDigests").stream()
+        image.digests().stream()
             .filter(each -> each.startsWith(repository + "@") && !each.startsWith(LOCAL_REGISTRY))
             .filter(_ -> project.isStack() || !service.source.has("build"))
             .findFirst();
@@ -161,7 +164,7 @@ public final class Planner {
       name = tagged + digest.get().substring(repository.length());
       registryImages.add(name);
     } else {
-      String id = service.image.text("Id");
+      String id = image.id();
       name =
           "%s%s:%s"
               .formatted(
@@ -175,8 +178,8 @@ public final class Planner {
 
   /** The files are a safe guide only if the container was made from them and these variables. */
   private void compare(Draft service, Container container) {
-    Map<String, String> actual = Settings.entries(container.json().at("Config", "Env"));
-    Map<String, String> defaults = Settings.entries(service.image.at("Config", "Env"));
+    Map<String, String> actual = Settings.entries(container.inspected().environment());
+    Map<String, String> defaults = service.imageVariables();
     Map<String, String> expected = Settings.entries(service.source.at("environment"));
     service.source.fields("environment").keySet().stream()
         .filter(key -> !expected.containsKey(key) && actual.containsKey(key))
@@ -188,11 +191,11 @@ public final class Planner {
           }
         });
     Map<String, String> mounted = new HashMap<>();
-    for (Json mount : container.mounts()) {
-      String target = Mount.normalize(mount.text("Destination"));
-      if (!Container.isAnonymous(mount) && !isConfigOrSecret(service, target)) {
+    for (MountPoint mount : container.mounts()) {
+      String target = Mount.normalize(mount.destination());
+      if (!mount.isAnonymous() && !isConfigOrSecret(service, target)) {
         mounted.put(
-            target, mount.has("Name") ? mount.text("Name") : Mount.normalize(mount.text("Source")));
+            target, mount.name().isEmpty() ? Mount.normalize(mount.source()) : mount.name());
       }
     }
     for (Json item : service.source.list("volumes")) {

@@ -1,8 +1,8 @@
 package dev.trivet.swarm.internal.adopt;
 
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.SpareServices;
 import java.time.Duration;
@@ -34,21 +34,20 @@ final class Rollout {
 
   private Stream<String> problemOf(Service service) {
     List<Task> tasks = session.swarm().tasks(service).stream().filter(service::isCurrent).toList();
-    boolean isJob =
-        !service.json().text("Spec", "TaskTemplate", "RestartPolicy", "Condition").matches("|any");
+    boolean isJob = !service.spec().task().restartsAfterSuccess();
     long now = System.nanoTime();
     List<Task> ready = new ArrayList<>();
     for (Task task : tasks) {
-      if ((isJob && task.state().equals("complete"))
+      if ((isJob && task.state() == Task.State.COMPLETE)
           || (task.isRunning()
               && now - runningSince.computeIfAbsent(task.id(), _ -> now) >= STABLE.toNanos())) {
         ready.add(task);
       }
     }
-    Json mode = service.json().at("Spec", "Mode");
+
     long wanted =
-        mode.has("Replicated")
-            ? mode.number("Replicated", "Replicas")
+        service.spec().mode() == ServiceSpec.Mode.REPLICATED
+            ? service.spec().replicas()
             : Math.max(1, tasks.stream().filter(Task::isWanted).count());
     if (ready.size() >= wanted
         || (!ready.isEmpty() && SpareServices.hasSpares(session.manager(), service))) {

@@ -224,11 +224,17 @@ final class Settings {
 
   /** A map, or a list of KEY=VALUE. A key without a value is left out. */
   static Map<String, String> entries(Json setting) {
-    Map<String, String> entries = new TreeMap<>();
+    Map<String, String> entries = entries(setting.texts());
     setting.fields().entrySet().stream()
         .filter(entry -> entry.getValue().has())
         .forEach(entry -> entries.put(entry.getKey(), entry.getValue().text()));
-    setting.texts().stream()
+    return entries;
+  }
+
+  /** A list of KEY=VALUE. A key without a value is left out. */
+  static Map<String, String> entries(List<String> pairs) {
+    Map<String, String> entries = new TreeMap<>();
+    pairs.stream()
         .map(entry -> entry.split("=", 2))
         .filter(parts -> parts.length == 2)
         .forEach(parts -> entries.put(parts[0], parts[1]));

@@ -1,6 +1,8 @@
 package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.MountPoint;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import dev.trivet.swarm.internal.compose.HostPaths;
@@ -13,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -104,15 +107,11 @@ final class Storage {
     List<Mount> mounts = new ArrayList<>();
     service.source.list("volumes").forEach(item -> mounts.add(Mount.parse(item)));
     Set<String> implied = new TreeSet<>();
-    service
-        .image
-        .fields("Config", "Volumes")
-        .keySet()
-        .forEach(p -> implied.add(Mount.normalize(p)));
+    service.imageVolumes().forEach(p -> implied.add(Mount.normalize(p)));
     service.containers.stream()
         .flatMap(container -> container.mounts().stream())
-        .filter(Container::isAnonymous)
-        .forEach(mount -> implied.add(Mount.normalize(mount.text("Destination"))));
+        .filter(MountPoint::isAnonymous)
+        .forEach(mount -> implied.add(Mount.normalize(mount.destination())));
     mounts.forEach(mount -> implied.remove(mount.target()));
     // The settings tmpfs and shm_size have become mounts already.
     service.target.list("volumes").forEach(item -> implied.remove(item.text("target")));
@@ -150,24 +149,26 @@ final class Storage {
     String key = mount.source();
     String name = project.nameOf("volumes", key);
     Json declared = project.model().at("volumes", key);
-    Json found = inventory.volumes().get(name);
-    String driver = found == null ? declared.text("driver") : found.text("Driver");
-    Json options = found == null ? declared.at("driver_opts") : found.at("Options");
+    DockerVolume found = inventory.volumes().get(name);
+    String driver = found == null ? declared.text("driver") : found.driver();
+    Map<String, String> options =
+        found == null ? declared.textFields("driver_opts") : found.options();
+    String type = options.getOrDefault("type", "");
     boolean isBind =
-        List.of(options.text("o").split(",", -1)).stream().anyMatch(o -> o.matches("r?bind"));
+        List.of(options.getOrDefault("o", "").split(",", -1)).stream()
+            .anyMatch(o -> o.matches("r?bind"));
     boolean isLocal =
-        driver.matches("|local")
-            && (isBind || !options.text("type").matches("tmpfs|nfs4?|cifs|ceph"));
+        driver.matches("|local") && (isBind || !type.matches("tmpfs|nfs4?|cifs|ceph"));
     boolean isChosen = isChosen(key) || isChosen(name);
     if (isLocal && !isChosen && !isOnEveryServer(service)) {
-      if (name.contains("{{") || (!isBind && options.has("device"))) {
+      if (name.contains("{{") || (!isBind && options.containsKey("device"))) {
         findings.obstacle(
             "%s: cannot copy the volume %s, which is a device or has a template for a name; use --keep-local %s",
             service.name, name, key);
         return;
       }
       String place =
-          isBind ? options.text("device") : found == null ? "" : found.text("Mountpoint");
+          isBind ? options.getOrDefault("device", "") : found == null ? "" : found.mountpoint();
       boolean isMissing = place.isEmpty() || (isBind && Files.notExists(Path.of(place)));
       copy(service, mount, new Data(name, key, isMissing ? null : Path.of(place)));
       return;
@@ -186,7 +187,7 @@ final class Storage {
     if (isChosen) {
       pin(service, mount, item, name);
     } else {
-      String kind = driver.matches("|local") ? options.text("type") : driver;
+      String kind = driver.matches("|local") ? type : driver;
       keep(
           service,
           mount,
@@ -208,12 +209,12 @@ final class Storage {
           "%s: each replica has its own anonymous volume at %s; if they may start empty, use --keep-local %s",
           service.name, mount.target(), Names.quote(label));
     } else {
-      Json found =
+      DockerVolume found =
           service.containers.stream()
               .flatMap(container -> container.mounts().stream())
-              .filter(each -> Mount.normalize(each.text("Destination")).equals(mount.target()))
-              .map(each -> inventory.volumes().getOrDefault(each.text("Name"), each))
-              .filter(each -> each.has("Mountpoint"))
+              .filter(each -> Mount.normalize(each.destination()).equals(mount.target()))
+              .map(each -> inventory.volumes().get(each.name()))
+              .filter(Objects::nonNull)
               .findFirst()
               .orElse(null);
       String key = service.name + "-" + Path.of(mount.target()).getFileName();
@@ -222,10 +223,7 @@ final class Storage {
           mount,
           found == null
               ? new Data(label, key, null)
-              : new Data(
-                  "the anonymous volume " + found.text("Name"),
-                  key,
-                  Path.of(found.text("Mountpoint"))));
+              : new Data("the anonymous volume " + found.name(), key, Path.of(found.mountpoint())));
     }
   }
 
@@ -266,11 +264,7 @@ final class Storage {
             ".",
             candidate ->
                 inventory.volumes().containsKey(candidate)
-                    && !inventory
-                        .volumes()
-                        .get(candidate)
-                        .text("Driver")
-                        .equals(Deployment.DRIVER));
+                    && !inventory.volumes().get(candidate).driver().equals(Deployment.DRIVER));
     definitions.put(key, Json.object().put("driver", Deployment.DRIVER).put("name", name));
     return new NewVolume(key, name, data);
   }

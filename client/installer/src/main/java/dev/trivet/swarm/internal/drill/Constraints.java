@@ -1,8 +1,7 @@
 package dev.trivet.swarm.internal.drill;
 
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -16,7 +15,7 @@ final class Constraints {
 
   /** A constraint that keeps the service from this server. */
   static Optional<String> against(Service service, SwarmNode server) {
-    return service.json().texts("Spec", "TaskTemplate", "Placement", "Constraints").stream()
+    return service.spec().task().constraints().stream()
         .filter(constraint -> !holds(constraint, server))
         .findFirst();
   }
@@ -29,21 +28,21 @@ final class Constraints {
   }
 
   private static String valueOf(String key, SwarmNode server) {
-    Json description = server.json().at("Description");
+
     String lower = key.toLowerCase(Locale.ROOT);
     if (lower.startsWith("node.labels.")) {
       return server.label(key.substring("node.labels.".length()));
     }
     if (lower.startsWith("engine.labels.")) {
-      return description.text("Engine", "Labels", key.substring("engine.labels.".length()));
+      return server.engineLabels().getOrDefault(key.substring("engine.labels.".length()), "");
     }
     return switch (lower) {
       case "node.id" -> server.id();
       case "node.hostname" -> server.hostname();
       case "node.ip" -> server.address();
-      case "node.role" -> server.json().text("Spec", "Role");
-      case "node.platform.os" -> description.text("Platform", "OS");
-      case "node.platform.arch" -> description.text("Platform", "Architecture");
+      case "node.role" -> server.role();
+      case "node.platform.os" -> server.platform().system();
+      case "node.platform.arch" -> server.platform().architecture();
       default -> "";
     };
   }

@@ -2,10 +2,12 @@ package dev.trivet.swarm.internal.drill;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.DockerImage;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.compose.HostPaths;
@@ -100,7 +102,7 @@ public final class Drill {
 
   /** Begins and ends with the server that runs the service. */
   private List<SwarmNode> route(Service service) {
-    long replicas = service.json().number("Spec", "Mode", "Replicated", "Replicas");
+    long replicas = service.spec().replicas();
     boolean hasSpares = replicas > 1 && SpareServices.hasSpares(session.manager(), service);
     if (hasSpares) {
       progress.say("the spares of " + service.name() + " stop during the drill");
@@ -110,14 +112,10 @@ public final class Drill {
           "does not have exactly one replica; to test its replicas, use 'trivet swarm maintenance'");
     }
     // Swarm may wait for ever for a spare to run.
-    if (!hasSpares
-        && service.json().text("UpdateStatus", "State").matches("updating|rollback_started")) {
+    if (!hasSpares && service.isUpdating()) {
       progress.await(
           "the update of " + service.name() + " has ended",
-          () ->
-              find().json().text("UpdateStatus", "State").matches("updating|rollback_started")
-                  ? List.of("it goes on")
-                  : List.of());
+          () -> find().isUpdating() ? List.of("it goes on") : List.of());
     }
     Set<String> running =
         session.swarm().tasks(service).stream()
@@ -151,7 +149,7 @@ public final class Drill {
   }
 
   private void check(Service service, SwarmNode home) {
-    Json image = session.manager().find("/images/" + service.image() + "/json");
+    DockerImage image = session.docker().findImage(service.image());
     if (!request.allowsLocalData()) {
       if (image == null) {
         throw refusal(
@@ -177,44 +175,41 @@ public final class Drill {
     }
   }
 
-  private static boolean hasHealthCheck(Service service, @Nullable Json image) {
-    List<String> test = service.container().texts("Healthcheck", "Test");
+  private static boolean hasHealthCheck(Service service, @Nullable DockerImage image) {
+    List<String> test = service.container().healthCheck();
     if (test.isEmpty() && image != null) {
-      test = image.texts("Config", "Healthcheck", "Test");
+      test = image.healthCheck();
     }
     return !test.isEmpty() && !test.getFirst().equals("NONE");
   }
 
   /** The paths in the container whose data stays on its server. */
-  private List<String> localData(Service service, Json image) {
+  private List<String> localData(Service service, DockerImage image) {
     List<String> local = new ArrayList<>();
     Set<Path> mounted = new HashSet<>();
-    for (Json mount : service.container().list("Mounts")) {
-      mounted.add(Path.of(mount.text("Target")));
-      if (!mount.flag("ReadOnly") && isLocal(mount)) {
-        local.add(mount.text("Target"));
+    for (MountSpec mount : service.container().mounts()) {
+      mounted.add(Path.of(mount.target()));
+      if (!mount.isReadOnly() && isLocal(mount)) {
+        local.add(mount.target());
       }
     }
-    image.fields("Config", "Volumes").keySet().stream()
-        .filter(path -> !mounted.contains(Path.of(path)))
-        .forEach(local::add);
+    image.volumes().stream().filter(path -> !mounted.contains(Path.of(path))).forEach(local::add);
     return local;
   }
 
-  private boolean isLocal(Json mount) {
-    String source = mount.text("Source");
-    if (!mount.text("Type").equals("volume")) {
-      return mount.text("Type").equals("bind") && !HostPaths.isSystem(Path.of(source));
+  private boolean isLocal(MountSpec mount) {
+    String source = mount.source();
+    if (!mount.isVolume()) {
+      return mount.isBind() && !HostPaths.isSystem(Path.of(source));
     }
-    Json config = mount.at("VolumeOptions", "DriverConfig");
-    String driver = config.text("Name");
+    String driver = mount.driver();
     if (driver.isEmpty() && source.matches("[\\w.-]+")) {
-      Json volume = session.manager().find("/volumes/" + source);
-      driver = volume == null ? "" : volume.text("Driver");
+      DockerVolume volume = session.docker().findVolume(source);
+      driver = volume == null ? "" : volume.driver();
     }
     return source.isEmpty()
         || (driver.matches("|local")
-            && !config.text("Options", "type").matches("tmpfs|nfs4?|cifs|ceph"));
+            && !mount.driverOptions().getOrDefault("type", "").matches("tmpfs|nfs4?|cifs|ceph"));
   }
 
   private Move move(Service service, Pin pin, SwarmNode from, SwarmNode to) {

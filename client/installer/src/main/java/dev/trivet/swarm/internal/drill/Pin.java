@@ -5,8 +5,10 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +31,7 @@ public final class Pin {
   }
 
   static boolean isOn(Service service) {
-    return service.json().has("Spec", "Labels", LABEL);
+    return service.spec().hasLabel(LABEL);
   }
 
   /** As in a failover, the old task is gone before the new one starts, and nothing rolls back. */
@@ -38,29 +40,31 @@ public final class Pin {
       throw ErrorCode.OUTCOME_UNKNOWN.exception("the drill was interrupted");
     }
     try (Daemon daemon = new Daemon(manager)) {
-      new SwarmApi(daemon).update(service, current -> pin(current.json().at("Spec"), nodeId));
+      new SwarmApi(daemon).update(service, current -> pin(current, nodeId));
     }
   }
 
-  private static void pin(Json spec, String nodeId) {
-    undo(spec);
+  private static void pin(ServiceEditor service, String nodeId) {
+    undo(service);
+    ServiceSpec spec = service.spec();
     String constraint = "node.id==" + nodeId;
     Json note =
         Json.object()
             .put("constraint", constraint)
-            .put("had_placement", spec.has("TaskTemplate", "Placement"))
-            .put("replicas", spec.number("Mode", "Replicated", "Replicas"))
-            .put("update_config", spec.at("UpdateConfig"));
+            .put("had_placement", service.json().has("TaskTemplate", "Placement"))
+            .put("replicas", spec.replicas())
+            .put("update_config", service.json().at("UpdateConfig"));
     // Any other replicas are spares, which have no place on one server.
-    spec.child("Mode", "Replicated").put("Replicas", 1);
-    spec.child("Labels").put(LABEL, note.toString());
-    Json placement = spec.child("TaskTemplate", "Placement");
-    List<String> constraints = new ArrayList<>(placement.texts("Constraints"));
+    service.setReplicas(1);
+    service.setLabel(LABEL, note.toString());
+    List<String> constraints = new ArrayList<>(spec.task().constraints());
     constraints.add(constraint);
-    placement.put("Constraints", constraints);
-    spec.put(
-        "UpdateConfig",
-        Map.of("Parallelism", 1, "Order", "stop-first", "FailureAction", "continue"));
+    service.setConstraints(constraints);
+    service
+        .json()
+        .put(
+            "UpdateConfig",
+            Map.of("Parallelism", 1, "Order", "stop-first", "FailureAction", "continue"));
   }
 
   /**
@@ -71,35 +75,29 @@ public final class Pin {
     isReleased = true;
     try (Daemon daemon = new Daemon(manager)) {
       SwarmApi swarm = new SwarmApi(daemon);
-      swarm.update(service, current -> undo(current.json().at("Spec")));
-      swarm.update(
-          service,
-          current -> {
-            if (isOn(current)) {
-              current.json().at("Spec", "Labels").remove(LABEL);
-            }
-          });
+      swarm.update(service, Pin::undo);
+      swarm.update(service, current -> current.removeLabel(LABEL));
     }
   }
 
   /** Makes a copy of a service's spec what it was before any drill. */
-  public static void removeFrom(Json spec) {
-    undo(spec);
-    if (spec.has("Labels", LABEL)) {
-      spec.at("Labels").remove(LABEL);
-    }
+  public static void removeFrom(ServiceEditor service) {
+    undo(service);
+    service.removeLabel(LABEL);
   }
 
-  private static void undo(Json spec) {
-    if (!spec.text("Labels", LABEL).startsWith("{")) {
+  private static void undo(ServiceEditor service) {
+    ServiceSpec pinned = service.spec();
+    if (!pinned.label(LABEL).startsWith("{")) {
       return;
     }
-    Json note = Json.parse(spec.text("Labels", LABEL));
-    spec.at("Labels").put(LABEL, "released");
-    Json placement = spec.child("TaskTemplate", "Placement");
-    List<String> constraints = new ArrayList<>(placement.texts("Constraints"));
+    Json note = Json.parse(pinned.label(LABEL));
+    service.setLabel(LABEL, "released");
+    List<String> constraints = new ArrayList<>(pinned.task().constraints());
     constraints.remove(note.text("constraint"));
-    placement.put("Constraints", constraints);
+    service.setConstraints(constraints);
+    Json spec = service.json();
+    Json placement = spec.at("TaskTemplate", "Placement");
     if (constraints.isEmpty()) {
       placement.remove("Constraints");
     }
@@ -107,7 +105,7 @@ public final class Pin {
       spec.at("TaskTemplate").remove("Placement");
     }
     if (note.has("replicas")) {
-      spec.child("Mode", "Replicated").put("Replicas", note.number("replicas"));
+      service.setReplicas(note.number("replicas"));
     }
     spec.remove("UpdateConfig");
     if (note.has("update_config")) {

@@ -2,7 +2,7 @@ package dev.trivet.swarm.internal.drill;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;

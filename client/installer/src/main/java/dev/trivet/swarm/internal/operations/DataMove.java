@@ -2,9 +2,8 @@ package dev.trivet.swarm.internal.operations;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.DataDirectory;
@@ -47,7 +46,7 @@ public final class DataMove {
     deployment.requireNode(number);
     Service service = deployment.node(number);
     String present = DataDirectory.sourceOf(service);
-    String former = service.json().text("Spec", "Labels", DataDirectory.MOVED_FROM_LABEL);
+    String former = service.spec().label(DataDirectory.MOVED_FROM_LABEL);
     boolean hasBegun = present.equals(target.path());
     if (!hasBegun && !former.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
@@ -113,7 +112,7 @@ public final class DataMove {
                         task ->
                             task.nodeId().equals(disk.server().id())
                                 && DataDirectory.sourceOf(task).equals(source)
-                                && !Tasks.hasStopped(task))
+                                && !task.hasStopped())
                     .map(task -> "its task is " + task.describe())
                     .toList());
     String copy;
@@ -142,11 +141,11 @@ public final class DataMove {
             serviceName,
             service -> {
               DataDirectory.setSource(service, source);
-              Json labels = service.json().child("Spec", "Labels");
+
               if (former.isEmpty()) {
-                labels.remove(DataDirectory.MOVED_FROM_LABEL);
+                service.removeLabel(DataDirectory.MOVED_FROM_LABEL);
               } else {
-                labels.put(DataDirectory.MOVED_FROM_LABEL, former);
+                service.setLabel(DataDirectory.MOVED_FROM_LABEL, former);
               }
             });
   }

@@ -49,7 +49,6 @@ public final class Heartbeat {
   }
 
   private static boolean isTooShort(SwarmSession session) {
-    return session.manager().get("/swarm").number("Spec", "Dispatcher", "HeartbeatPeriod")
-        < MINIMUM.toNanos();
+    return session.swarm().settings().heartbeat().compareTo(MINIMUM) < 0;
   }
 }

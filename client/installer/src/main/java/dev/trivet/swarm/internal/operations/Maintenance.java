@@ -3,9 +3,10 @@ package dev.trivet.swarm.internal.operations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.Deployment;
@@ -111,12 +112,7 @@ public final class Maintenance {
     long managers = deployment.servers().stream().filter(SwarmNode::isManager).count();
     // A drained manager may be switched off at any moment.
     long remaining =
-        others.stream()
-            .filter(
-                each ->
-                    each.json().text("ManagerStatus", "Reachability").equals("reachable")
-                        && isInService(each))
-            .count();
+        others.stream().filter(each -> each.isReachableManager() && isInService(each)).count();
     if (leaving.isManager() && remaining * 2 <= managers) {
       problems.add(
           "only %d of the swarm's %d managers would remain in service"
@@ -196,8 +192,7 @@ public final class Maintenance {
   }
 
   private void drain() {
-    Set<String> moved =
-        tasksHere().map(task -> task.json().text("ServiceID")).collect(Collectors.toSet());
+    Set<String> moved = tasksHere().map(Task::serviceId).collect(Collectors.toSet());
     setAvailability("drain");
     if (!node.isDown()) {
       progress.await(
@@ -206,7 +201,7 @@ public final class Maintenance {
     }
     for (Service service : session.swarm().services()) {
       if (moved.contains(service.id())
-          && !service.json().has("Spec", "Mode", "Global")
+          && !service.spec().isGlobal()
           && deployment.nodes().values().stream()
               .noneMatch(each -> each.id().equals(service.id()))) {
         awaitMoved(service);
@@ -237,7 +232,7 @@ public final class Maintenance {
                         task.isWanted()
                             && !task.isRunning()
                             && !isUnplaced(task)
-                            && !task.state().equals("complete"))
+                            && task.state() != Task.State.COMPLETE)
                 .map(task -> "its task is " + task.describe())
                 .toList());
     List<Task> tasks = session.swarm().tasks(service);
@@ -254,12 +249,12 @@ public final class Maintenance {
   }
 
   private Stream<Task> tasksHere() {
-    return Tasks.all(session).stream()
+    return session.swarm().tasks(DockerApi.ALL).stream()
         .filter(
             task ->
                 task.nodeId().equals(node.id())
-                    && !Tasks.hasStopped(task)
-                    && task.json().has("Spec", "ContainerSpec"));
+                    && !task.hasStopped()
+                    && task.spec().hasContainer());
   }
 
   private void setAvailability(String availability) {

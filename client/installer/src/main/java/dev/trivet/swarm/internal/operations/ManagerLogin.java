@@ -1,7 +1,7 @@
 package dev.trivet.swarm.internal.operations;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.Account;
 import dev.trivet.swarm.internal.ClientConfiguration;
 import dev.trivet.swarm.internal.ClusterConnection;
@@ -69,7 +69,7 @@ public final class ManagerLogin {
 
   /** That of this manager's node, or else of any node whose server is up. */
   private static String nearestHost(SwarmSession session, Deployment deployment) {
-    String own = session.manager().get("/info").text("Swarm", "NodeID");
+    String own = session.managerId();
     List<SwarmNode> up = deployment.servers().stream().filter(server -> !server.isDown()).toList();
     return up.stream()
         .filter(server -> server.id().equals(own))

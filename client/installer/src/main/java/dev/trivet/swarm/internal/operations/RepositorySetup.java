@@ -4,8 +4,8 @@ import dev.trivet.client.Access;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
 import dev.trivet.swarm.internal.Deployment;
@@ -124,7 +124,7 @@ public final class RepositorySetup {
     List<Task> tasks = session.swarm().tasks(service).stream().filter(service::isCurrent).toList();
     for (Task task : tasks) {
       // A rejected task has no log, and another server may accept the next one.
-      if (task.hasEnded() && !task.state().equals("rejected")) {
+      if (task.hasEnded() && task.state() != Task.State.REJECTED) {
         throw ErrorCode.CHECK_FAILED.exception(
             "the service %s has stopped: its task is %s. Correct this and run the command again, or with --remove"
                 .formatted(kind.serviceName(), session.logs().describeEnd(task, 5)));

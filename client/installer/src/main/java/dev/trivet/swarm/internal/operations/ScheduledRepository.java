@@ -1,6 +1,6 @@
 package dev.trivet.swarm.internal.operations;
 
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.internal.Image;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
 import dev.trivet.swarm.internal.SecretReader;
@@ -31,7 +31,7 @@ public record ScheduledRepository(List<String> arguments, Map<String, String> fi
   private static ScheduledRepository of(SwarmSession session, Service service) {
     List<String> arguments = new ArrayList<>();
     Map<String, String> secrets = new TreeMap<>();
-    for (String argument : service.container().texts("Args")) {
+    for (String argument : service.container().arguments()) {
       if (argument.matches(OPTIONS)) {
         String option = argument.substring("--".length(), argument.indexOf('='));
         if (!service.secret(option).isEmpty()) {

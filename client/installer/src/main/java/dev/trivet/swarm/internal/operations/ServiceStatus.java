@@ -9,6 +9,7 @@ import dev.trivet.proto.internal.services.ServicesGrpc;
 import dev.trivet.proto.internal.services.Swarm;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.internal.SwarmSurvey;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -24,7 +25,7 @@ public final class ServiceStatus {
 
   /** Empty if the responding node runs a version before 0.5. */
   public static Optional<ServicesCheck> check(Daemon manager, TrivetClient client) {
-    Swarm swarm = SwarmSurvey.of(path -> manager.require("GET", path, null));
+    Swarm swarm = SwarmSurvey.of(new DockerApi(manager));
     try {
       return Optional.of(
           ServicesGrpc.newBlockingStub(client.channel())

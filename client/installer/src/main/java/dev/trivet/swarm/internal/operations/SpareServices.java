@@ -1,18 +1,17 @@
 package dev.trivet.swarm.internal.operations;
 
 import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.Service;
 
 /** Recognizes the services of which only one replica runs, while the others wait as spares. */
 public final class SpareServices {
   private SpareServices() {}
 
   public static boolean hasSpares(Daemon manager, Service service) {
-    return service.container().list("Mounts").stream()
-        .filter(
-            mount ->
-                mount.text("Type").equals("volume") && mount.text("Source").matches("[\\w.-]+"))
-        .map(mount -> manager.find("/volumes/" + mount.text("Source")))
-        .anyMatch(volume -> volume != null && volume.text("Status", "spares").equals("true"));
+    return service.container().mounts().stream()
+        .filter(mount -> mount.isVolume() && mount.source().matches("[\\w.-]+"))
+        .map(mount -> new DockerApi(manager).findVolume(mount.source()))
+        .anyMatch(volume -> volume != null && "true".equals(volume.status().get("spares")));
   }
 }

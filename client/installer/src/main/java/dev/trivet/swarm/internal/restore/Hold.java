@@ -1,8 +1,10 @@
 package dev.trivet.swarm.internal.restore;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,69 +23,60 @@ final class Hold {
 
   /** Empty also if someone has started the service since. */
   static Optional<Json> checkpointOf(Service service) {
-    return noteOf(service.json().at("Spec")).map(note -> note.at("checkpoint"));
+    return noteOf(service.spec()).map(note -> note.at("checkpoint"));
   }
 
   static void stop(SwarmApi swarm, Service service, Json checkpoint) {
     swarm.update(
         service.id(),
         current -> {
-          Json spec = current.json().at("Spec");
-          undo(spec);
-          Json note = Json.object().put("replicas", replicas(spec)).put("checkpoint", checkpoint);
-          spec.child("Labels").put(LABEL, note.toString());
-          if (spec.has("Mode", "Global")) {
-            List<String> constraints = constraints(spec);
+          undo(current);
+          ServiceSpec spec = current.spec();
+          Json note = Json.object().put("replicas", spec.replicas()).put("checkpoint", checkpoint);
+          current.setLabel(LABEL, note.toString());
+          if (spec.isGlobal()) {
+            List<String> constraints = new ArrayList<>(spec.task().constraints());
             constraints.add(NOWHERE);
-            spec.child("TaskTemplate", "Placement").put("Constraints", constraints);
+            current.setConstraints(constraints);
           } else {
-            spec.child("Mode", "Replicated").put("Replicas", 0);
+            current.setReplicas(0);
           }
         });
   }
 
   /** It takes two updates, so that {@code docker service rollback} does not stop it again. */
   static void release(SwarmApi swarm, Service service) {
-    swarm.update(service.id(), current -> start(current.json().at("Spec")));
-    swarm.update(service.id(), current -> undo(current.json().at("Spec")));
+    swarm.update(service.id(), Hold::start);
+    swarm.update(service.id(), Hold::undo);
   }
 
   /** Makes a spec what it was before any restore. */
-  static void undo(Json spec) {
-    start(spec);
-    if (spec.has("Labels", LABEL)) {
-      spec.at("Labels").remove(LABEL);
-    }
+  static void undo(ServiceEditor service) {
+    start(service);
+    service.removeLabel(LABEL);
   }
 
-  private static void start(Json spec) {
+  private static void start(ServiceEditor service) {
+    ServiceSpec spec = service.spec();
     Optional<Json> note = noteOf(spec);
     if (note.isEmpty()) {
       return;
     }
-    spec.at("Labels").put(LABEL, "released");
-    if (spec.has("Mode", "Global")) {
-      List<String> constraints = constraints(spec);
+    service.setLabel(LABEL, "released");
+    if (spec.isGlobal()) {
+      List<String> constraints = new ArrayList<>(spec.task().constraints());
       constraints.remove(NOWHERE);
-      spec.at("TaskTemplate", "Placement").put("Constraints", constraints);
+      service.setConstraints(constraints);
     } else {
-      spec.child("Mode", "Replicated").put("Replicas", note.get().number("replicas"));
+      service.setReplicas(note.get().number("replicas"));
     }
   }
 
-  private static Optional<Json> noteOf(Json spec) {
+  private static Optional<Json> noteOf(ServiceSpec spec) {
     boolean isStopped =
-        spec.has("Mode", "Global") ? constraints(spec).contains(NOWHERE) : replicas(spec) == 0;
-    return Optional.of(spec.text("Labels", LABEL))
+        spec.isGlobal() ? spec.task().constraints().contains(NOWHERE) : spec.replicas() == 0;
+    return Optional.of(spec.label(LABEL))
         .filter(text -> isStopped && text.startsWith("{"))
         .map(Json::parse);
-  }
-
-  private static long replicas(Json spec) {
-    return spec.number("Mode", "Replicated", "Replicas");
-  }
-
-  private static List<String> constraints(Json spec) {
-    return new ArrayList<>(spec.texts("TaskTemplate", "Placement", "Constraints"));
   }
 }

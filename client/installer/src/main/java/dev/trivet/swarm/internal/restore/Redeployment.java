@@ -7,14 +7,16 @@ import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.ContainerSpec;
+import dev.trivet.swarm.docker.internal.api.DockerNetwork;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.internal.Steps;
 import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -53,7 +55,7 @@ public final class Redeployment {
    */
   public List<String> run(List<String> names, Set<String> unrestored, Consumer<String> confirm) {
     Set<String> existing = swarm.services().stream().map(Service::name).collect(Collectors.toSet());
-    List<Service> services = new ArrayList<>();
+    List<ServiceSpec> services = new ArrayList<>();
     for (SavedService each : saved.getServicesList()) {
       String name = each.getService().getName();
       if (!names.isEmpty() && !names.contains(name) && !names.contains(each.getStack())) {
@@ -62,10 +64,10 @@ public final class Redeployment {
       if (existing.contains(name)) {
         progress.say(name + " exists, and stays as it is");
       } else {
-        services.add(new Service(Json.object().put("Spec", specOf(each.getService()))));
+        services.add(ServiceSpec.parse(specOf(each.getService())));
       }
     }
-    List<String> created = services.stream().map(Service::name).toList();
+    List<String> created = services.stream().map(ServiceSpec::name).toList();
     if (!services.isEmpty()) {
       check(services, unrestored);
       confirm.accept("Create " + String.join(", ", created) + "?");
@@ -76,16 +78,16 @@ public final class Redeployment {
     return created;
   }
 
-  private void check(List<Service> services, Set<String> unrestored) {
+  private void check(List<ServiceSpec> services, Set<String> unrestored) {
     Set<String> secrets = swarm.secrets().keySet();
-    Set<String> configs = new TreeSet<>(configIds().keySet());
+    Set<String> configs = new TreeSet<>(swarm.configIds().keySet());
     saved.getConfigsList().forEach(config -> configs.add(config.getName()));
     Set<String> obstacles = new TreeSet<>();
-    for (Service service : services) {
-      references(service, "Secret").stream()
+    for (ServiceSpec service : services) {
+      namesOf(service.container().secrets()).stream()
           .filter(name -> !secrets.contains(name))
           .forEach(name -> obstacles.add("docker secret create " + name + " FILE"));
-      references(service, "Config").stream()
+      namesOf(service.container().configs()).stream()
           .filter(name -> !configs.contains(name))
           .forEach(name -> obstacles.add("docker config create " + name + " FILE"));
       // The driver would create an empty one.
@@ -100,23 +102,18 @@ public final class Redeployment {
     }
   }
 
-  private static List<String> references(Service service, String kind) {
-    return service.container().list(kind + "s").stream()
-        .map(reference -> reference.text(kind + "Name"))
-        .toList();
+  private static List<String> namesOf(List<ContainerSpec.FileReference> references) {
+    return references.stream().map(ContainerSpec.FileReference::name).toList();
   }
 
   /** Those that keep their subnets come first, so that swarm gives these to no other. */
-  private void createNetworks(List<Service> services) {
+  private void createNetworks(List<ServiceSpec> services) {
     Set<String> wanted = new TreeSet<>();
-    for (Service service : services) {
-      SwarmDefinitions.networksOf(service.json().at("Spec"))
-          .forEach(network -> wanted.add(network.text("Target")));
-    }
+    services.forEach(service -> wanted.addAll(service.networks()));
     List<String> taken = new ArrayList<>();
-    for (Json network : manager.get("/networks?" + Daemon.filter("scope", "swarm")).list()) {
-      wanted.remove(network.text("Name"));
-      taken.addAll(subnetsOf(network));
+    for (DockerNetwork network : swarm.networks()) {
+      wanted.remove(network.name());
+      taken.addAll(network.spec().subnets());
     }
     List<Json> moved = new ArrayList<>();
     for (DockerObject network : saved.getNetworksList()) {
@@ -124,7 +121,8 @@ public final class Redeployment {
       if (!wanted.contains(network.getName())) {
         continue;
       }
-      if (subnetsOf(spec).stream().anyMatch(a -> taken.stream().anyMatch(b -> overlap(a, b)))) {
+      List<String> subnets = DockerNetwork.Spec.parse(spec).subnets();
+      if (subnets.stream().anyMatch(a -> taken.stream().anyMatch(b -> overlap(a, b)))) {
         spec.at("IPAM").remove("Config");
         moved.add(spec);
       } else {
@@ -136,15 +134,8 @@ public final class Redeployment {
 
   private void createNetwork(Json spec, String remark) {
     progress.change(
-        "create the network " + spec.text("Name") + remark,
+        "create the network " + DockerNetwork.Spec.parse(spec).name() + remark,
         () -> manager.post("/networks/create", spec));
-  }
-
-  private static List<String> subnetsOf(Json network) {
-    return network.list("IPAM", "Config").stream()
-        .map(config -> config.text("Subnet"))
-        .filter(subnet -> subnet.contains("/"))
-        .toList();
   }
 
   static boolean overlap(String first, String second) {
@@ -157,10 +148,10 @@ public final class Redeployment {
         && new BigInteger(1, x).xor(new BigInteger(1, y)).bitLength() <= hostBits;
   }
 
-  private void createConfigs(List<Service> services) {
+  private void createConfigs(List<ServiceSpec> services) {
     Set<String> wanted = new TreeSet<>();
-    services.forEach(service -> wanted.addAll(references(service, "Config")));
-    wanted.removeAll(configIds().keySet());
+    services.forEach(service -> wanted.addAll(namesOf(service.container().configs())));
+    wanted.removeAll(swarm.configIds().keySet());
     for (DockerObject config : saved.getConfigsList()) {
       if (wanted.contains(config.getName())) {
         progress.change(
@@ -171,25 +162,10 @@ public final class Redeployment {
   }
 
   /** Docker itself resolves the names of networks. */
-  private void create(Service service) {
-    Map<String, String> secrets = swarm.secrets();
-    Map<String, String> configs = configIds();
-    for (Json secret : service.container().list("Secrets")) {
-      secret.put("SecretID", secrets.getOrDefault(secret.text("SecretName"), ""));
-    }
-    for (Json config : service.container().list("Configs")) {
-      config.put("ConfigID", configs.getOrDefault(config.text("ConfigName"), ""));
-    }
-    progress.change(
-        "create the service " + service.name(), () -> swarm.create(service.json().at("Spec")));
-  }
-
-  private Map<String, String> configIds() {
-    Map<String, String> ids = new HashMap<>();
-    manager
-        .require("GET", "/configs", null)
-        .forEach(config -> ids.put(config.text("Spec", "Name"), config.text("ID")));
-    return ids;
+  private void create(ServiceSpec service) {
+    ServiceEditor request = service.edit();
+    request.resolveFiles(swarm.secrets(), swarm.configIds());
+    progress.change("create the service " + service.name(), () -> swarm.create(request.json()));
   }
 
   private static Json specOf(DockerObject object) {

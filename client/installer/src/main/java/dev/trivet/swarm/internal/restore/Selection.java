@@ -2,8 +2,9 @@ package dev.trivet.swarm.internal.restore;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.MountSpec;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
 import dev.trivet.swarm.internal.Deployment;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
       String target,
       List<String> wanted,
       List<String> paths) {
-    List<Service> services = all.stream().filter(service -> !isJob(service)).toList();
+    List<Service> services = all.stream().filter(service -> !service.spec().isJob()).toList();
     // A volume that was removed is known only from the user, or from an interrupted restore.
     Set<String> known = new TreeSet<>(existing);
     known.addAll(wanted);
@@ -48,7 +49,7 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
                 .ifPresent(checkpoint -> known.addAll(checkpoint.fields("volumes").keySet())));
     List<Service> named = named(services, target);
     SortedSet<String> volumes = new TreeSet<>();
-    named.forEach(service -> volumes.addAll(volumesOf(service, known)));
+    named.forEach(service -> volumes.addAll(volumesOf(service.spec(), known)));
     if (named.isEmpty()) {
       named = usersOf(services, Set.of(target), known);
       volumes.add(target);
@@ -81,39 +82,32 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     return new Selection(List.copyOf(volumes), inVolume, usersOf(services, volumes, known));
   }
 
-  static boolean isJob(Service service) {
-    Json mode = service.json().at("Spec", "Mode");
-    return mode.has("ReplicatedJob") || mode.has("GlobalJob");
-  }
-
   private static List<Service> named(List<Service> services, String name) {
     List<Service> found = services.stream().filter(each -> each.name().equals(name)).toList();
     return !found.isEmpty() || name.isEmpty()
         ? found
-        : services.stream()
-            .filter(each -> each.json().text("Spec", "Labels", STACK_LABEL).equals(name))
-            .toList();
+        : services.stream().filter(each -> each.spec().label(STACK_LABEL).equals(name)).toList();
   }
 
   private static List<Service> usersOf(
       List<Service> services, Set<String> volumes, Set<String> known) {
     return services.stream()
-        .filter(service -> volumesOf(service, known).stream().anyMatch(volumes::contains))
+        .filter(service -> volumesOf(service.spec(), known).stream().anyMatch(volumes::contains))
         .sorted(Comparator.comparing(Service::name))
         .toList();
   }
 
   /** The service's Trivet volumes. A template or a mount without a driver needs a known one. */
-  static List<String> volumesOf(Service service, Set<String> known) {
-    return service.container().list("Mounts").stream()
+  static List<String> volumesOf(ServiceSpec service, Set<String> known) {
+    return service.container().mounts().stream()
         .flatMap(mount -> volumesOf(service, mount, known).stream())
         .toList();
   }
 
-  private static List<String> volumesOf(Service service, Json mount, Set<String> known) {
-    String driver = mount.text("VolumeOptions", "DriverConfig", "Name");
-    String name = mount.text("Source").replaceAll("\\{\\{ *\\.Service\\.Name *}}", service.name());
-    if (!mount.text("Type").equals("volume")
+  private static List<String> volumesOf(ServiceSpec service, MountSpec mount, Set<String> known) {
+    String driver = mount.driver();
+    String name = mount.source().replaceAll("\\{\\{ *\\.Service\\.Name *}}", service.name());
+    if (!mount.isVolume()
         || name.isEmpty()
         || !(driver.isEmpty() || driver.equals(Deployment.DRIVER))) {
       return List.of();
@@ -143,9 +137,9 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     Path deepest = Path.of("");
     Set<String> candidates = new TreeSet<>();
     for (Service service : services) {
-      for (Json mount : service.container().list("Mounts")) {
-        Path target = Path.of(mount.text("Target"));
-        List<String> names = volumesOf(service, mount, known);
+      for (MountSpec mount : service.container().mounts()) {
+        Path target = Path.of(mount.target());
+        List<String> names = volumesOf(service.spec(), mount, known);
         if (!names.isEmpty() && Path.of(path).startsWith(target) && !deepest.startsWith(target)) {
           deepest = target;
           candidates.clear();

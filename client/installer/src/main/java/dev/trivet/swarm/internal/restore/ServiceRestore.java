@@ -6,10 +6,11 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
-import dev.trivet.swarm.docker.SwarmNode;
-import dev.trivet.swarm.docker.Task;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceSpec;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.Task;
 import dev.trivet.swarm.internal.Steps;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -270,7 +271,13 @@ public final class ServiceRestore {
     for (Service service : selection.users()) {
       swarm.tasks(service).stream()
           .filter(task -> up.contains(task.nodeId()))
-          .filter(task -> task.state().matches("preparing|ready|starting|running"))
+          .filter(
+              task ->
+                  task.isIn(
+                      Task.State.PREPARING,
+                      Task.State.READY,
+                      Task.State.STARTING,
+                      Task.State.RUNNING))
           .forEach(task -> users.add("a task of " + service.name() + " is " + task.state()));
     }
     volumes.forEach(volume -> users.addAll(volume.mounts()));
@@ -328,10 +335,9 @@ public final class ServiceRestore {
   private List<String> servicesNotRunning() {
     List<String> problems = new ArrayList<>();
     for (Service service : selection.users()) {
-      Json spec = swarm.service(service.id()).json().at("Spec");
+      ServiceSpec spec = swarm.service(service.id()).spec();
       boolean isMeantToRun =
-          (spec.has("Mode", "Global") || spec.number("Mode", "Replicated", "Replicas") > 0)
-              && spec.text("TaskTemplate", "RestartPolicy", "Condition").matches("|any");
+          (spec.isGlobal() || spec.replicas() > 0) && spec.task().restartsAfterSuccess();
       List<Task> tasks = swarm.tasks(service);
       if (isMeantToRun && tasks.stream().noneMatch(Task::isRunning)) {
         problems.add(

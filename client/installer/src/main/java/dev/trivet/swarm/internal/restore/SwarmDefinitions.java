@@ -6,9 +6,13 @@ import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
-import dev.trivet.swarm.docker.SwarmApi;
 import dev.trivet.swarm.docker.internal.SwarmSurvey;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerNetwork;
+import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmConfig;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.drill.Pin;
 import java.util.Comparator;
@@ -28,18 +32,18 @@ import java.util.stream.Stream;
 public final class SwarmDefinitions {
   private static final int MAX_BYTES = 4 << 20;
 
-  private final Daemon manager;
+  private final SwarmApi swarm;
   private final SavedSwarm.Builder saved = SavedSwarm.newBuilder();
   private final Map<String, String> networkNames = new HashMap<>();
   private final Map<String, String> configIds = new TreeMap<>();
 
   private SwarmDefinitions(Daemon manager) {
-    this.manager = manager;
+    this.swarm = new SwarmApi(manager);
   }
 
   /** Whether the daemon is a manager of the swarm that runs the node at one of these endpoints. */
   public static boolean manages(Daemon daemon, List<String> endpoints) {
-    if (!daemon.get("/info").flag("Swarm", "ControlAvailable")) {
+    if (!new DockerApi(daemon).info().swarm().isManager()) {
       return false;
     }
     Deployment deployment = Deployment.read(new SwarmApi(daemon));
@@ -55,11 +59,10 @@ public final class SwarmDefinitions {
    */
   public static SavedSwarm read(Daemon manager, Consumer<String> warn) {
     SwarmDefinitions definitions = new SwarmDefinitions(manager);
-    new SwarmApi(manager)
-        .services().stream()
-            .filter(service -> !Selection.isJob(service) && !SwarmSurvey.isOwn(service))
-            .sorted(Comparator.comparing(Service::name))
-            .forEach(definitions::addService);
+    definitions.swarm.services().stream()
+        .filter(service -> !service.spec().isJob() && !SwarmSurvey.isOwn(service))
+        .sorted(Comparator.comparing(Service::name))
+        .forEach(definitions::addService);
     definitions.addConfigs(warn);
     return definitions.saved.build();
   }
@@ -71,49 +74,38 @@ public final class SwarmDefinitions {
     return names;
   }
 
-  /** Old clients put them beside the task's template. */
-  static List<Json> networksOf(Json spec) {
-    return Stream.concat(
-            spec.list("TaskTemplate", "Networks").stream(), spec.list("Networks").stream())
-        .toList();
-  }
-
   private void addService(Service service) {
-    Json spec = service.json().at("Spec");
+    ServiceEditor spec = service.spec().edit();
     Hold.undo(spec);
     Pin.removeFrom(spec);
+    spec.replaceNetworks(id -> networkNames.computeIfAbsent(id, this::addNetwork));
+    spec.removeFileIds();
     SavedService.Builder entry =
-        saved.addServicesBuilder().setStack(spec.text("Labels", Selection.STACK_LABEL));
-    for (Json network : networksOf(spec)) {
-      network.put("Target", networkNames.computeIfAbsent(network.text("Target"), this::addNetwork));
-    }
-    for (Json secret : service.container().list("Secrets")) {
-      entry.addSecrets(secret.text("SecretName"));
-      secret.remove("SecretID");
-    }
-    for (Json config : service.container().list("Configs")) {
-      configIds.put(config.text("ConfigName"), config.text("ConfigID"));
-      config.remove("ConfigID");
-    }
-    entry.setService(objectOf(spec));
+        saved
+            .addServicesBuilder()
+            .setStack(service.spec().label(Selection.STACK_LABEL))
+            .setService(objectOf(service.name(), spec.json()));
+    service.container().secrets().forEach(secret -> entry.addSecrets(secret.name()));
+    service.container().configs().forEach(config -> configIds.put(config.name(), config.id()));
   }
 
   /** Returns its name. Every swarm has the predefined ones, such as "host". */
   private String addNetwork(String id) {
-    Json network = manager.get("/networks/" + id + "?scope=swarm");
-    if (!network.has("Labels", "com.docker.swarm.predefined")) {
+    DockerNetwork.Spec found = swarm.network(id).spec();
+    if (!found.labels().containsKey("com.docker.swarm.predefined")) {
+      Json network = found.document().copy();
       Json spec = Json.object().put("Scope", "swarm").put("CheckDuplicate", true);
       Stream.of("Name", "Driver", "Options", "Labels", "IPAM")
           .forEach(field -> spec.put(field, network.at(field)));
       Stream.of("Attachable", "Internal", "EnableIPv6")
           .forEach(field -> spec.put(field, network.flag(field)));
       spec.child("Options").remove("com.docker.network.driver.overlay.vxlanid_list");
-      if (!network.text("ConfigFrom", "Network").isEmpty()) {
+      if (!found.configFrom().isEmpty()) {
         spec.put("ConfigFrom", network.at("ConfigFrom")).remove("IPAM");
       }
-      saved.addNetworks(objectOf(spec));
+      saved.addNetworks(objectOf(found.name(), spec));
     }
-    return network.text("Name");
+    return found.name();
   }
 
   private void addConfigs(Consumer<String> warn) {
@@ -122,7 +114,8 @@ public final class SwarmDefinitions {
       throw ErrorCode.CHECK_FAILED.exception("the services' definitions exceed 4 MiB");
     }
     for (String id : configIds.values()) {
-      DockerObject config = objectOf(manager.get("/configs/" + id).at("Spec"));
+      SwarmConfig found = swarm.config(id);
+      DockerObject config = objectOf(found.name(), found.spec().copy());
       if (bytes + config.getSerializedSize() > MAX_BYTES) {
         warn.accept("the backup lacks the config " + config.getName() + ": 4 MiB are full");
       } else {
@@ -132,7 +125,7 @@ public final class SwarmDefinitions {
     }
   }
 
-  private static DockerObject objectOf(Json spec) {
-    return DockerObject.newBuilder().setName(spec.text("Name")).setSpec(spec.toString()).build();
+  private static DockerObject objectOf(String name, Json spec) {
+    return DockerObject.newBuilder().setName(name).setSpec(spec.toString()).build();
   }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import dev.trivet.swarm.internal.compose.Literals;
 import dev.trivet.swarm.internal.compose.YamlText;
@@ -30,7 +32,7 @@ final class PlannerTest {
 
   private final Path directory;
   private final List<Container> containers = new ArrayList<>();
-  private final Map<String, Json> volumes = new HashMap<>();
+  private final Map<String, DockerVolume> volumes = new HashMap<>();
   private final Map<String, Json> images = new HashMap<>();
   private final Map<String, String> elsewhere = new HashMap<>();
   private final List<Json> written = new ArrayList<>();
@@ -362,7 +364,7 @@ final class PlannerTest {
             Set.of(),
             elsewhere,
             volumes,
-            name -> Optional.ofNullable(images.get(name)),
+            name -> Optional.ofNullable(images.get(name)).map(PartialResponses::image),
             new Inventory.Swarm("n1", Set.of(), 1450, Set.of(9000L))),
         new Planner.Choices("blog", directory.resolve("blog.stack.yml"), List.of(keptLocal)));
   }
@@ -374,12 +376,13 @@ final class PlannerTest {
   private void localVolume(String name) {
     volumes.put(
         name,
-        Json.of(Map.of("Name", name, "Driver", "local", "Mountpoint", directory.resolve(name))));
+        new DockerVolume(name, "local", directory.resolve(name).toString(), Map.of(), Map.of()));
   }
 
   private void container(String service, String inspected) {
     images.put(ID, Json.object().put("Id", ID));
-    containers.add(new Container(service, yaml(inspected).put("Image", ID)));
+    containers.add(
+        new Container(service, PartialResponses.container(yaml(inspected).put("Image", ID))));
   }
 
   private Path file(String name, String permissions) throws IOException {

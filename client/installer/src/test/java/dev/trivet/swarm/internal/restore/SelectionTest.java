@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.docker.Service;
+import dev.trivet.swarm.docker.internal.api.PartialResponses;
+import dev.trivet.swarm.docker.internal.api.Service;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -71,7 +72,7 @@ final class SelectionTest {
   }
 
   private static Service service(String stack, String name, String... mounts) {
-    return new Service(
+    return PartialResponses.service(
         Json.parse(
             "{Spec: {Name: %s, Labels: {'%s': '%s'}, TaskTemplate: {ContainerSpec: {Mounts: [%s]}}}}"
                 .formatted(name, Selection.STACK_LABEL, stack, String.join(", ", mounts))));

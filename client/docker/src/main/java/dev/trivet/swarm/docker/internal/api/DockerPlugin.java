@@ -1,11 +1,12 @@
 package dev.trivet.swarm.docker.internal.api;
 
 import dev.trivet.swarm.docker.Json;
+import java.util.List;
 
 /** A managed plugin. */
-public record DockerPlugin(String description, boolean isEnabled) {
+public record DockerPlugin(List<String> entrypoint, boolean isEnabled) {
   public static DockerPlugin parse(Json json) {
     Fields plugin = Fields.of("plugin", json);
-    return new DockerPlugin(plugin.text("Config", "Description"), plugin.flag("Enabled"));
+    return new DockerPlugin(plugin.texts("Config", "Entrypoint"), plugin.flag("Enabled"));
   }
 }

@@ -167,7 +167,11 @@ public final class SwarmApi {
   }
 
   public void createSecret(String name, String content) {
-    String data = Base64.getEncoder().encodeToString(content.getBytes(UTF_8));
+    createSecret(name, content.getBytes(UTF_8));
+  }
+
+  public void createSecret(String name, byte[] content) {
+    String data = Base64.getEncoder().encodeToString(content);
     var _ = manager.post("/secrets/create", Json.object().put("Name", name).put("Data", data));
   }
 

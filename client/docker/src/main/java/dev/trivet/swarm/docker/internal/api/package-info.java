@@ -11,8 +11,8 @@
  * compared or sent back also has that as a {@link Document}, so that the other fields survive.
  *
  * <p>To add a field, read it in its record's {@code parse}, and state its value in {@code
- * RecordedResponsesTest}. That test fails for a component that no recorded response fills, and
- * {@code chaos-tests/swarm/record-responses} records new ones.
+ * ResponsesContract}. That test fails for a component that no recorded response fills, and {@code
+ * chaos-tests/swarm/record-responses} records new ones.
  */
 @NullMarked
 package dev.trivet.swarm.docker.internal.api;

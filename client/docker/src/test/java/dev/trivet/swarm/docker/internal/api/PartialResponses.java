@@ -55,7 +55,7 @@ public final class PartialResponses {
           case "/images/json", "/images/NAME" -> IMAGE;
           case "/configs", "/configs/NAME" -> "{ID: id, Version: {Index: 1}, Spec: {Data: ''}}";
           case "/networks", "/networks/NAME" -> "{Id: id, Name: name}";
-          case "/plugins/NAME" -> "{Enabled: false, Config: {Description: ''}}";
+          case "/plugins/NAME" -> "{Enabled: false}";
           default -> "{}";
         });
   }

@@ -23,14 +23,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected values are those that {@code chaos-tests/swarm/record-responses} gave Docker. */
-@ParameterizedClass
-@ValueSource(strings = {"20.10", "28"})
-final class RecordedResponsesTest {
+/**
+ * The tests of each recorded version. The expected values are those that {@code
+ * chaos-tests/swarm/record-responses} gave Docker.
+ */
+abstract class ResponsesContract {
   private static final Map<String, String> TMPFS = Map.of("type", "tmpfs", "device", "tmpfs");
   private static final String OUTSIDE_A_SWARM = "outside a swarm: /info";
 
@@ -39,7 +37,7 @@ final class RecordedResponsesTest {
   private final DockerApi docker;
   private final SwarmApi swarm;
 
-  RecordedResponsesTest(String version, @TempDir Path directory) throws IOException {
+  ResponsesContract(String version, Path directory) throws IOException {
     this.version = version;
     this.recorded = new RecordedDaemon(version, directory.resolve("socket"));
     this.docker = new DockerApi(recorded.daemon);
@@ -366,7 +364,8 @@ final class RecordedResponsesTest {
                 Map.of("size", "1k"),
                 Map.of("spares", "true", "quota_bytes", "1024", "mounts", "")));
     assertThat(docker.findVolume("missing")).isNull();
-    assertThat(docker.findPlugin("stand-in")).isEqualTo(new DockerPlugin("A stand-in", true));
+    assertThat(docker.findPlugin("stand-in"))
+        .isEqualTo(new DockerPlugin(List.of("/usr/bin/python3", "/driver.py"), true));
   }
 
   @Test
