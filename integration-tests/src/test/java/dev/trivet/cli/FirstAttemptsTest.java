@@ -43,6 +43,12 @@ final class FirstAttemptsTest {
   }
 
   @Test
+  void theVersionIsAlsoAnOption() {
+    assertThat(CommandRun.of("--version")).isEqualTo(CommandRun.of("version"));
+    assertThat(CommandRun.of("--version", "-o", "json").out()).startsWith("{\"version\":");
+  }
+
+  @Test
   void aQuotaIsListedExactlyAndWithItsUnit() {
     run("volume create round --quota 50g");
     run("volume create half --quota 1.5g");

@@ -9,6 +9,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -117,11 +118,34 @@ final class LauncherIT {
         trivet --help >/dev/full; echo $?
         echo bytes | trivet blob cp --create-bucket - trivet:full/blob >/dev/full; echo $?
         trivet blob cat full/blob >/dev/full; echo $?
+        trivet volume create full >/dev/null; trivet volume export full - >/dev/full; echo $?
         """;
 
     assertThat(run(Map.of(), script).lines())
-        .hasSize(5)
+        .hasSize(6)
         .containsOnly(Integer.toString(ErrorCode.LOCAL_IO.exitCode()));
+    assertThat(Files.readAllLines(folder.resolve("errors")))
+        .filteredOn(line -> line.contains("standard output"))
+        .hasSize(6);
+  }
+
+  @Test
+  void aClosedPipeEndsACommandWithoutAnError() throws Exception {
+    String script =
+        """
+        trivet put pipe/key value >/dev/null
+        echo bytes | trivet blob cp --create-bucket - trivet:pipe/blob >/dev/null
+        trivet volume create pipe >/dev/null
+        exec 2>&1 3> >(true)
+        wait $!
+        for command in 'cluster status' 'get pipe/key -o yaml' --help --version 'watch pipe/key --rev 1' \\
+          'blob cat pipe/blob' 'volume export pipe -'; do
+          trivet $command >&3
+          echo $?
+        done
+        """;
+
+    assertThat(run(Map.of(), script).lines()).hasSize(7).containsOnly("141");
   }
 
   @Test

@@ -272,7 +272,10 @@ public final class Cli {
     }
   }
 
-  /** Spells out {@code help [COMMAND]} and {@code status}, which people try first. */
+  /**
+   * Spells out {@code help [COMMAND]}, {@code status} and {@code --version}, which people try
+   * first.
+   */
   private static String[] withoutShorthand(String[] typed) {
     List<String> words = new ArrayList<>(List.of(typed));
     int at = commandIndex(typed);
@@ -284,6 +287,9 @@ public final class Cli {
     }
     if (at < words.size() && words.get(at).equals("status")) {
       words.add(at, "cluster");
+    }
+    if (commandName(typed).equals("--version")) {
+      words.set(at, "version");
     }
     return words.toArray(String[]::new);
   }

@@ -5,6 +5,7 @@ import dev.trivet.cli.internal.transfer.FileUpload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.cli.output.StandardOutput;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
@@ -12,8 +13,6 @@ import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -182,9 +181,8 @@ final class BlobCpCommand implements Callable<Integer> {
     tell("wrote " + file, manifest);
   }
 
-  /** Bypasses System.out, which would not report that the reader has gone. */
   static void toStandardOutput(TrivetClient client, ObjectName blob) throws IOException {
-    try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
+    try (OutputStream out = new StandardOutput()) {
       client.blobs().get(blob, out);
     } catch (IOException e) {
       throw FileErrors.naming("standard output", e);

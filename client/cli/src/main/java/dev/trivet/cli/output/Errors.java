@@ -31,7 +31,8 @@ import picocli.CommandLine.ParseResult;
 /**
  * Reports errors on standard error in two lines: what happened, and what to do next. With {@code -o
  * json} or {@code yaml} it prints one line of JSON with these and further fields. The exit code
- * comes from the error code. {@code docs/reference/scripting.md} specifies all of this.
+ * comes from the error code. A closed pipe is not reported. {@code docs/reference/scripting.md}
+ * specifies all of this.
  */
 public class Errors implements IExecutionExceptionHandler, IParameterExceptionHandler {
   /** The option {@code -o}, with its value if that is in the same word. */
@@ -40,6 +41,9 @@ public class Errors implements IExecutionExceptionHandler, IParameterExceptionHa
   @Override
   public int handleExecutionException(
       Exception exception, CommandLine commandLine, ParseResult parsed) {
+    if (StandardOutput.isCausedByClosedPipe(exception)) {
+      return StandardOutput.CLOSED_PIPE_EXIT_CODE;
+    }
     TrivetException error = errorOf(exception);
     String next =
         exception instanceof CommandFailure failure ? failure.nextStep() : error.code().nextStep();
@@ -58,6 +62,9 @@ public class Errors implements IExecutionExceptionHandler, IParameterExceptionHa
    */
   public static int tell(
       PrintWriter err, TrivetException error, String[] arguments, @Nullable String preset) {
+    if (StandardOutput.isCausedByClosedPipe(error)) {
+      return StandardOutput.CLOSED_PIPE_EXIT_CODE;
+    }
     tell(err, error, error.code().nextStep(), isForPrograms(arguments, preset));
     return error.code().exitCode();
   }

@@ -126,7 +126,12 @@ public class Output {
    *     before
    */
   public static void requireWritten(PrintWriter out) {
-    if (out.checkError() || System.out.checkError()) {
+    boolean hasWriterFailed = out.checkError();
+    if (System.out.checkError() && StandardOutput.isPipe()) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot write to standard output: its pipe is closed", new StandardOutput.ClosedPipe());
+    }
+    if (hasWriterFailed || System.out.checkError()) {
       throw ErrorCode.LOCAL_IO.exception(
           "cannot write to standard output: it is closed or its disk is full");
     }

@@ -6,14 +6,13 @@ import dev.trivet.cli.blob.AtomicDownload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.StandardOutput;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.ArchiveSummary;
 import java.io.BufferedOutputStream;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -57,8 +56,7 @@ final class VolumeExportCommand implements Callable<Integer> {
     }
     try (TrivetClient client = connection.connect()) {
       if (file.equals("-")) {
-        // System.out would hide write errors.
-        var _ = export(client, new FileOutputStream(FileDescriptor.out));
+        var _ = export(client, new StandardOutput());
       } else {
         print(
             "exported",

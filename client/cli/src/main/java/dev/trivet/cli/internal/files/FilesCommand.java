@@ -3,12 +3,10 @@ package dev.trivet.cli.internal.files;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.StandardOutput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.TransferSummary;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -33,9 +31,6 @@ import picocli.CommandLine.Parameters;
     subcommands = {FilesLsCommand.class, FilesCpCommand.class},
     synopsisSubcommandLabel = "COMMAND")
 public final class FilesCommand {
-  /** That of a program which SIGPIPE has ended. */
-  private static final int BROKEN_PIPE_EXIT_CODE = 141;
-
   @Command(
       name = "cat",
       description = "Write files to standard output. The volume may be mounted.",
@@ -46,51 +41,27 @@ public final class FilesCommand {
           List<String> arguments)
       throws IOException {
     List<FileAddress> addresses = arguments.stream().map(FileAddress::parse).toList();
-    try {
-      OpenVolumes.use(
-          connection,
-          volumes -> {
-            for (FileAddress address : addresses) {
-              toStandardOutput(volumes.forReading(address));
-            }
-          });
-      return 0;
-    } catch (BrokenPipe _) {
-      return BROKEN_PIPE_EXIT_CODE;
-    }
+    OpenVolumes.use(
+        connection,
+        volumes -> {
+          for (FileAddress address : addresses) {
+            toStandardOutput(volumes.forReading(address));
+          }
+        });
+    return 0;
   }
 
   private static void toStandardOutput(Path file) throws IOException {
     if (Files.readAttributes(file, BasicFileAttributes.class).isDirectory()) {
       throw ErrorCode.IS_A_DIRECTORY.exception(file + " is a directory");
     }
-    // System.out would hide write errors.
-    OutputStream out = new FileOutputStream(FileDescriptor.out);
+    OutputStream out = new StandardOutput();
     byte[] buffer = new byte[256 << 10];
     try (InputStream in = Files.newInputStream(file)) {
       for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-        try {
-          out.write(buffer, 0, count);
-        } catch (IOException e) {
-          throw writesToPipe() ? new BrokenPipe() : FileErrors.naming("standard output", e);
-        }
+        out.write(buffer, 0, count);
       }
     }
-  }
-
-  /** Java reports the error only as a text, which depends on the locale. */
-  private static boolean writesToPipe() {
-    try {
-      int mode = (Integer) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode");
-      return (mode & Modes.TYPE_BITS) == Modes.FIFO || (mode & Modes.TYPE_BITS) == Modes.SOCKET;
-    } catch (IOException _) {
-      return false;
-    }
-  }
-
-  /** The reader of standard output has read all that it wants, as {@code head} does. */
-  private static final class BrokenPipe extends IOException {
-    private static final long serialVersionUID = 1;
   }
 
   @Command(
