@@ -156,7 +156,11 @@ final class KernelCacheIT extends KernelMounts {
     proceed(program);
 
     assertThat(program.inputReader().readLine()).isEqualTo("seen");
-    assertThat(requests.of(Opcode.GETATTR) < 10).isEqualTo(linux.equals("6.13"));
+    if (linux.equals("6.13")) {
+      assertThat(requests.of(Opcode.GETATTR)).isLessThan(10);
+    } else {
+      assertThat(requests.of(Opcode.GETATTR)).isGreaterThanOrEqualTo(10);
+    }
     proceed(program);
     assertThat(program.inputReader().readLine()).isEqualTo("0o100600");
   }

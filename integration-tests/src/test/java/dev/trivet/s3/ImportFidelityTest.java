@@ -159,7 +159,7 @@ final class ImportFidelityTest {
   }
 
   @Test
-  void aBusySourceIsAskedAgain() {
+  void aBusySourceIsAskedAgain() throws IOException {
     source.put("key", 1, "text");
     AtomicInteger requests = new AtomicInteger();
     source.override =
@@ -169,6 +169,9 @@ final class ImportFidelityTest {
                 : null;
 
     assertThat(run(0, "")).contains(": 1 copied");
+
+    assertThat(requests).as("two rejected requests, and their retry").hasValueGreaterThan(2);
+    assertThat(node.read(bucket(), "key")).asString().isEqualTo("text");
   }
 
   @Test

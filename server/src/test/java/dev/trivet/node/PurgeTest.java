@@ -93,10 +93,9 @@ final class PurgeTest {
 
     for (String node : NODES) {
       assertThat(cluster.fatalError(node)).isNull();
+      cluster.awaitStart(node);
       for (int size : SIZES) {
-        await()
-            .ignoreExceptions()
-            .until(() -> read(node, "kept" + size).equals(content("kept", size)));
+        assertThat(read(node, "kept" + size)).as(node).isEqualTo(content("kept", size));
       }
     }
   }
