@@ -10,6 +10,7 @@ import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.xattr.Xattrs;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * what other mounts change, see {@link FeedUpdates}.
  */
 public final class MetadataCache {
+  private static final int MAX_PATH = 32;
+
   private final LongSupplier committedSequence;
   private final LongConsumer awaitCommit;
   private final Entries entries;
@@ -257,6 +260,18 @@ public final class MetadataCache {
   public synchronized boolean hasAttributes(Attributes attributes) {
     Inode inode = entries.peek(attributes.getInode());
     return inode != null && inode.visibleAttributes().equals(attributes);
+  }
+
+  /** A directory and then its nearest ancestors, as far as they are cached. */
+  @Internal
+  public synchronized List<Long> pathOf(long directory) {
+    List<Long> path = new ArrayList<>();
+    for (long next = directory; next != 0 && !path.contains(next) && path.size() < MAX_PATH; ) {
+      path.add(next);
+      Inode inode = entries.peek(next);
+      next = inode == null || !inode.isDirectory() ? 0 : inode.directory().parent;
+    }
+    return path;
   }
 
   /** Whether a name is cached and refers to an inode. */

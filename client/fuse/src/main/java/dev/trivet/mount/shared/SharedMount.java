@@ -217,8 +217,12 @@ public final class SharedMount implements FileSystemSource {
     }
   }
 
-  /** As {@link KernelPages#awaitCurrent(long)}, before a process gets a lock. */
+  /**
+   * As {@link KernelPages#awaitCurrent(long)}, before a process gets a lock. It also waits for all
+   * outdated names, since a lock may guard any of them.
+   */
   public void refreshPages(long inode) throws InterruptedException {
+    files.sharing().awaitExpired(_ -> true);
     long position = files.sharing().position();
     // A notification that is repeated later would make the kernel ignore the size that it fetches.
     var _ = entryAttributes.hasDropped(position);
@@ -229,7 +233,7 @@ public final class SharedMount implements FileSystemSource {
   /** As {@link #refreshPages}, but returns false instead of waiting. */
   public boolean tryRefreshPages(long inode) {
     long position = files.sharing().position();
-    boolean isCurrent = pages.isCurrent(inode);
+    boolean isCurrent = !files.sharing().hasOutdatedNames() && pages.isCurrent(inode);
     if (isCurrent) {
       mapped.refreshed(position);
     }

@@ -244,7 +244,8 @@ public final class ChangeFollower {
     }
   }
 
-  @GuardedBy("lock") private void applyChange(VolumeChange change, long index) {
+  @GuardedBy("lock")
+  private void applyChange(VolumeChange change, long index) {
     if (change.getPosition() <= applied) {
       return;
     }
@@ -281,7 +282,15 @@ public final class ChangeFollower {
     return lastForeign;
   }
 
-  private void await(BooleanSupplier isDone, Duration limit) {
+  /** Returns once the listener has got all of each change that it has begun to get. */
+  @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock.
+  public void awaitListener() {
+    lock.lock();
+    lock.unlock();
+  }
+
+  /** Waits for a limited time until a condition holds, which is checked after each feed. */
+  public void await(BooleanSupplier isDone, Duration limit) {
     if (isDone.getAsBoolean()) {
       return;
     }

@@ -23,6 +23,7 @@ import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The kernel could be told to drop a name, but for that it locks the directory. A request that
  * holds this lock may be waiting for the other mount, which would then wait for this one. To keep
- * waits rare, names that are likely to change are not cached by the kernel at all. Thread-safe.
+ * waits rare, names that are likely to change are not cached by the kernel at all.
+ *
+ * <p>This mount applies such a change at once, so until the name has expired, its own responses can
+ * contradict the kernel's cache. They wait too; see {@link #outdatedFor}. Thread-safe.
  */
 final class EntryLeases {
   /** The kernel's cache time, and a margin for the delay until it starts to count. */
@@ -65,24 +69,34 @@ final class EntryLeases {
   private final LongSupplier nanoTime;
   private final RecentInodes changedByOthers;
   private final RecentInodes volatileDirectories;
+  private final VolatileTrees volatileTrees;
   private final MissingNames missingNames;
 
   /** On whatever was looked up while the mount was alone, missing names included. */
   private final Lease anyName = new Lease();
 
   /** By inode, and by the negated number of a directory; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
 
   /** Oldest first. */
-  @GuardedBy("this") private final SequencedMap<Name, Lease> missing = new LinkedHashMap<>();
+  @GuardedBy("this")
+  private final SequencedMap<Name, Lease> missing = new LinkedHashMap<>();
+
+  /** Bounded by the changes that the cluster lets wait for this mount. */
+  @GuardedBy("this")
+  private final List<OutdatedName> outdated = new ArrayList<>();
 
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
-  @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
+  @GuardedBy("this")
+  private final Deque<Revoked> revoked = new ArrayDeque<>();
 
-  @GuardedBy("this") private long delayedChanges;
+  @GuardedBy("this")
+  private long delayedChanges;
 
-  @GuardedBy("this") private long lastDelayed;
+  @GuardedBy("this")
+  private long lastDelayed;
 
   /**
    * @param nanoTime the clock by which the kernel expires names
@@ -93,6 +107,8 @@ final class EntryLeases {
     this.nanoTime = nanoTime;
     this.changedByOthers = new RecentInodes(nanoTime);
     this.volatileDirectories = new RecentInodes(nanoTime);
+    this.anyName.endNanos = nanoTime.getAsLong();
+    this.volatileTrees = new VolatileTrees(cache::pathOf, nanoTime);
     this.missingNames = new MissingNames(nanoTime);
     LockOrder.register(LockRank.FRONT_END, this);
   }
@@ -105,14 +121,16 @@ final class EntryLeases {
       addToResponse(anyName);
       return true;
     }
-    if (volatileDirectories.contains(parent, VOLATILE)) {
+    // Most lookups are those of the directories in a path, which seldom change.
+    boolean isDirectory = found != null && Modes.isDirectory(found);
+    if (volatileDirectories.contains(parent, VOLATILE)
+        || (!isDirectory && volatileTrees.contains(parent))) {
       return false;
     }
     if (found == null) {
       return grantMissing(new Name(parent, name), nowEpochNanos);
     }
-    boolean isYoung =
-        !Modes.isDirectory(found) && nowEpochNanos - found.getChangeTimeNanos() < YOUNG.toNanos();
+    boolean isYoung = !isDirectory && nowEpochNanos - found.getChangeTimeNanos() < YOUNG.toNanos();
     if (isYoung && changedByOthers.contains(parent, VOLATILE)) {
       return false;
     }
@@ -127,7 +145,8 @@ final class EntryLeases {
     return true;
   }
 
-  @GuardedBy("this") private boolean grantMissing(Name name, long nowEpochNanos) {
+  @GuardedBy("this")
+  private boolean grantMissing(Name name, long nowEpochNanos) {
     removeExpired();
     // As for a present name, either this check fails or the change finds the lease.
     Attributes directory = cache.directoryWithout(name.parent(), name.name());
@@ -173,16 +192,17 @@ final class EntryLeases {
     missing.remove(new Name(parent, name));
   }
 
-  /** How long the kernel may still take a name for missing; zero or less if it does not. */
-  synchronized Duration missingFor(long parent, ByteString name) {
+  /** How long the kernel may still have one of some outdated names; zero if it has none. */
+  synchronized Duration outdatedFor(Predicate<OutdatedName> isMeant) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
-    Lease lease = missing.get(new Name(parent, name));
-    if (lease == null) {
-      return Duration.ZERO;
+    long now = nanoTime.getAsLong();
+    long leftNanos = 0;
+    for (OutdatedName each : outdated) {
+      if (each.endNanos() - now > leftNanos && isMeant.test(each)) {
+        leftNanos = each.endNanos() - now;
+      }
     }
-    return lease.unsentResponses > 0
-        ? LEASE
-        : Duration.ofNanos(lease.endNanos - nanoTime.getAsLong());
+    return Duration.ofNanos(leftNanos);
   }
 
   /** Whether the kernel may have cached a name of a directory. */
@@ -196,6 +216,7 @@ final class EntryLeases {
     assert LockOrder.mayTake(LockRank.FRONT_END);
     removeExpired(leases);
     removeExpired(missing);
+    outdated.removeIf(each -> nanoTime.getAsLong() - each.endNanos() >= 0);
   }
 
   private void removeExpired(SequencedMap<?, Lease> all) {
@@ -224,23 +245,45 @@ final class EntryLeases {
     changedByOthers.addAll(change.getNamesList().stream().map(NameChange::getParent).toList());
     for (NameChange name : change.getNamesList()) {
       long parent = name.getParent();
-      if (awaitLease(change.getPosition(), leases.remove(name.getPreviousInode()))) {
+      long previous = name.getPreviousInode();
+      Lease present = leases.remove(previous);
+      Lease absent = name.getInode() == 0 ? null : missing.get(new Name(parent, name.getName()));
+      long leftNanos =
+          Math.max(leftNanos(anyName), Math.max(leftNanos(present), leftNanos(absent)));
+      if (previous != 0) {
+        // A change of another of the inode's names may have taken its lease.
+        leftNanos = Math.max(leftNanos, outdatedFor(each -> each.inode() == previous).toNanos());
+      }
+      if (leftNanos > 0) {
+        long endNanos = nanoTime.getAsLong() + leftNanos;
+        outdated.add(new OutdatedName(parent, name.getName(), previous, endNanos));
+      }
+      if (awaitLease(change.getPosition(), parent, present)) {
         volatileDirectories.addAll(List.of(parent));
       }
-      if (name.getInode() != 0
-          && awaitLease(change.getPosition(), missing.get(new Name(parent, name.getName())))) {
+      if (awaitLease(change.getPosition(), parent, absent)) {
         // This also keeps the lease from being renewed.
         missingNames.delayed(parent);
       }
     }
   }
 
+  /** An unsent response counts as sent now, because its own thread may come to wait for it. */
+  private long leftNanos(@Nullable Lease lease) {
+    if (lease == null) {
+      return 0;
+    }
+    return lease.unsentResponses > 0 ? LEASE.toNanos() : lease.endNanos - nanoTime.getAsLong();
+  }
+
   /** Returns false if there is nothing to wait for. */
-  @GuardedBy("this") private boolean awaitLease(long position, @Nullable Lease lease) {
+  @GuardedBy("this")
+  private boolean awaitLease(long position, long directory, @Nullable Lease lease) {
     if (lease == null || isOver(lease)) {
       return false;
     }
     await(position, () -> isOver(lease));
+    volatileTrees.delayed(directory);
     delayedChanges += position == lastDelayed ? 0 : 1;
     lastDelayed = position;
     return true;

@@ -11,7 +11,12 @@ import java.util.List;
  * Applies the feed to all that caches the volume. Each layer is updated before those that are
  * filled from it.
  */
-record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, FrontEnd frontEnd)
+record Invalidation(
+    Parts parts,
+    Acknowledger acknowledger,
+    Grants grants,
+    UnwrittenFiles unwritten,
+    FrontEnd frontEnd)
     implements ChangeFollower.Listener {
   @Override
   public void changed(VolumeChange change) {
@@ -22,9 +27,13 @@ record Invalidation(Parts parts, Acknowledger acknowledger, Grants grants, Front
     parts.changes().replacedNames().observe(change.getNamesList());
     grants.observe(change);
     parts.leases().observe(change);
-    if (change.getIsOwn()) {
-      return;
+    if (!change.getIsOwn()) {
+      changedByOther(change);
     }
+    unwritten.observe(change);
+  }
+
+  private void changedByOther(VolumeChange change) {
     parts.leases().revoke(change);
     assert LockOrder.mayTake(LockRank.FRONT_END);
     frontEnd.changed(change);

@@ -1,9 +1,9 @@
 package dev.trivet.files.internal.sharing;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.content.VolumeSpace;
@@ -18,7 +18,8 @@ import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.MountUpdate;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,7 @@ public final class SharedVolume {
   private final Acknowledger acknowledger;
   private final Grants grants;
   private final Returns returns;
+  private final UnwrittenFiles unwritten = new UnwrittenFiles(System::nanoTime);
 
   /** Must be followed by {@link #join} or {@link #resume}. */
   public SharedVolume(MetadataCache cache, Changes changes, OpenFiles files, VolumeSpace space) {
@@ -95,7 +97,7 @@ public final class SharedVolume {
   }
 
   private void follow(FrontEnd frontEnd) {
-    follower.setListener(new Invalidation(parts, acknowledger, grants, frontEnd));
+    follower.setListener(new Invalidation(parts, acknowledger, grants, unwritten, frontEnd));
     follower.catchUp();
     parts.space().reset();
   }
@@ -180,14 +182,50 @@ public final class SharedVolume {
   }
 
   /**
-   * Another mount has won the race to create a name. Waits until the front end no longer takes it
-   * for missing, because a program such as {@code mkdir -p} looks again after EEXIST. Linux 6.1
-   * does not drop the name after that error.
+   * Waits until the front end can no longer have some names that other mounts have changed, but no
+   * longer than the {@link Caller} does. A result that such a name contradicts must follow this.
    */
-  public void awaitNotMissing(long parent, ByteString name) {
-    Duration left = parts.leases().missingFor(parent, name);
+  public void awaitExpired(Predicate<OutdatedName> isMeant) {
+    Duration left = outdatedFor(isMeant);
     if (left.isPositive()) {
-      Uninterruptibles.sleepUninterruptibly(left.toNanos(), TimeUnit.NANOSECONDS);
+      await(() -> false, left);
+    }
+  }
+
+  /** Whether {@link #awaitExpired} would wait for any name. */
+  public boolean hasOutdatedNames() {
+    return outdatedFor(any -> true).isPositive();
+  }
+
+  private Duration outdatedFor(Predicate<OutdatedName> isMeant) {
+    // The cache shows a change before its leases are revoked.
+    follower.awaitListener();
+    return parts.leases().outdatedFor(isMeant);
+  }
+
+  /** Whether another mount has just created a file, and has not changed it since. */
+  public boolean mayBeUnwritten(long inode) {
+    follower.awaitListener();
+    return unwritten.waitFor(inode).isPositive();
+  }
+
+  /** Waits briefly for the content of a file that {@link #mayBeUnwritten}. */
+  public void awaitFirstContent(long inode) {
+    Duration left = unwritten.waitFor(inode);
+    if (left.isPositive()) {
+      await(() -> unwritten.waitFor(inode).isZero(), left);
+    }
+  }
+
+  private void await(BooleanSupplier isDone, Duration limit) {
+    try {
+      Caller.await(
+          () -> {
+            follower.await(isDone, limit);
+            return true;
+          });
+    } catch (TrivetException unused) {
+      // The caller has left, so no program gets the result.
     }
   }
 

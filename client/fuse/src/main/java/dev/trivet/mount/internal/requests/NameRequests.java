@@ -1,14 +1,10 @@
 package dev.trivet.mount.internal.requests;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.Errno;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.CreationMask;
-import dev.trivet.files.internal.sharing.SharedVolume;
 import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
-import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
@@ -18,7 +14,6 @@ import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /** Requests about names. The kernel lets one of them at a time change a directory. */
 final class NameRequests {
@@ -27,13 +22,9 @@ final class NameRequests {
   private final FileRequests opened;
   private final CacheTimes times;
 
-  /** Null unless the volume is shared. */
-  private final @Nullable SharedVolume sharing;
-
-  NameRequests(FileRequests opened, CacheTimes times, @Nullable SharedVolume sharing) {
-    this.times = times;
-    this.sharing = sharing;
+  NameRequests(FileRequests opened, CacheTimes times) {
     this.opened = opened;
+    this.times = times;
   }
 
   void lookup(FileSystem files, Request request) {
@@ -77,13 +68,8 @@ final class NameRequests {
     ByteString name = name(body.position(16));
     MakeNode.Builder node =
         masked(files, request, MakeNode.newBuilder().setMode(mode), body.getInt(8));
-    adding(
-        request.node(),
-        name,
-        () -> {
-          Attributes made = files.create(named(request, node, name), flags);
-          opened.putOpened(putEntry(files, request, name, made), made.getInode(), flags, true);
-        });
+    Attributes made = files.create(named(request, node, name), flags);
+    opened.putOpened(putEntry(files, request, name, made), made.getInode(), flags, true);
   }
 
   /** {@code fuse_create_in}, for O_TMPFILE. */
@@ -107,10 +93,7 @@ final class NameRequests {
             .setParent(request.node())
             .setName(name(body.position(8)))
             .build();
-    adding(
-        request.node(),
-        link.getName(),
-        () -> putEntry(files, request, link.getName(), files.link(link)));
+    var _ = putEntry(files, request, link.getName(), files.link(link));
   }
 
   void readLink(FileSystem files, Request request) {
@@ -151,35 +134,19 @@ final class NameRequests {
             .setFlags(flags & ~RENAME_WHITEOUT)
             .build();
     if ((flags & RENAME_WHITEOUT) == 0) {
-      adding(newParent, rename.getNewName(), () -> files.rename(rename));
+      files.rename(rename);
     } else {
       // A whiteout is the character device 0:0. The kernel has rejected RENAME_EXCHANGE with it.
       MakeNode.Builder whiteout = MakeNode.newBuilder().setMode(Modes.CHARACTER_DEVICE);
       MakeNode node = named(request, whiteout, rename.getOldName());
-      adding(newParent, rename.getNewName(), () -> files.rename(rename, node));
+      files.rename(rename, node);
     }
     request.reply();
   }
 
   private void make(FileSystem files, Request request, MakeNode.Builder node, ByteString name) {
     MakeNode named = named(request, node, name);
-    adding(request.node(), name, () -> putEntry(files, request, name, files.make(named)));
-  }
-
-  /** Runs a change that adds a name. If the name exists, the kernel finds it after the error. */
-  private void adding(long parent, ByteString name, Runnable change) {
-    try {
-      change.run();
-    } catch (TrivetException | ErrnoException e) {
-      int errno =
-          e instanceof TrivetException failure
-              ? failure.code().errno()
-              : ((ErrnoException) e).errno();
-      if (sharing != null && errno == Errno.EEXIST) {
-        sharing.awaitNotMissing(parent, name);
-      }
-      throw e;
-    }
+    var _ = putEntry(files, request, name, files.make(named));
   }
 
   private static MakeNode named(Request request, MakeNode.Builder node, ByteString name) {

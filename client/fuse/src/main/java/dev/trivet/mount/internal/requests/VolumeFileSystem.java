@@ -8,6 +8,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.internal.caches.CacheTimes;
+import dev.trivet.mount.internal.caches.Contradictions;
 import dev.trivet.mount.internal.caches.EntryAttributes;
 import dev.trivet.mount.internal.caches.ExclusiveCache;
 import dev.trivet.mount.internal.caches.KernelListings;
@@ -96,9 +97,7 @@ public final class VolumeFileSystem implements RequestHandler {
     CacheTimes times = new CacheTimes(exclusive, KernelVersion.running());
     this.attributes = new AttributeRequests(times);
     this.directories = new DirectoryRequests(times, exclusive != null);
-    this.names =
-        new NameRequests(
-            bytes, times, source instanceof SharedMount shared ? shared.files().sharing() : null);
+    this.names = new NameRequests(bytes, times);
   }
 
   private @Nullable VolumeFiles exclusiveFiles() {
@@ -189,6 +188,7 @@ public final class VolumeFileSystem implements RequestHandler {
     if (request.isDeferred()) {
       return;
     }
+    awaitContradictions(request, errno);
     observer.responding(request, errno);
     if (errno == 0) {
       mapped.files().succeeded(request);
@@ -219,6 +219,15 @@ public final class VolumeFileSystem implements RequestHandler {
     if (errno == 0 && (isUncertain || request.isAbandoned())) {
       mapped.files().undone(request);
       undoOpening(files, request);
+    }
+  }
+
+  private void awaitContradictions(Request request, int errno) {
+    if (source instanceof SharedMount shared && Contradictions.arePossible(request, errno)) {
+      shared
+          .files()
+          .sharing()
+          .awaitExpired(name -> Contradictions.contradicts(name, request, errno));
     }
   }
 
