@@ -253,7 +253,7 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     files.open(inode);
     try {
       return flags.truncates()
-          ? setAttributes(SetAttributes.newBuilder().setInode(inode).setSizeBytes(0).build())
+          ? emptyOpenFile(SetAttributes.newBuilder().setInode(inode).setSizeBytes(0).build())
           : file;
     } catch (RuntimeException e) {
       close(inode);
@@ -424,10 +424,41 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
   @Override
   public void flush(long inode, Consumer<CompletableFuture<Void>> await) {
     OpenFile file = files.require(inode);
+    file.mayLackDescriptor = true;
     files.flush(file, await);
     if (sharing != null && file.isJournaled()) {
       sharing.flushed(inode);
     }
+  }
+
+  /**
+   * Does what a close does, for mapped pages that may have outlived the last descriptor. No close
+   * follows them, and another mount may open the file as soon as munmap has returned.
+   */
+  public void flushIfClosed(long inode, Consumer<CompletableFuture<Void>> await) {
+    OpenFile file = files.require(inode);
+    if (file.mayLackDescriptor && !ownership.owns(inode)) {
+      files.flush(file, await);
+    }
+  }
+
+  /** As {@link SharedVolume#awaitFirstContent}, unless the file has content or is open here. */
+  public void awaitFirstContent(long inode) {
+    if (sharing != null
+        && !ownership.ownsAll()
+        && sharing.mayBeUnwritten(inode)
+        && files.find(inode) == null
+        && attributes(inode).getSizeBytes() == 0) {
+      sharing.awaitFirstContent(inode);
+    }
+  }
+
+  @Override
+  public Attributes emptyOpenFile(SetAttributes change) {
+    OpenFile file = files.find(change.getInode());
+    return file != null && cache.run(() -> file.bufferEmptying(change))
+        ? attributes(change.getInode())
+        : setAttributes(change);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.trivet.mount.cache;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
@@ -50,6 +51,9 @@ public final class Inode extends Cached {
 
   private long bufferedNanos;
 
+  /** Whether the buffered change begins with a truncation to zero. */
+  private boolean isEmptied;
+
   Inode(Attributes attributes) {
     this.number = attributes.getInode();
     this.attributes = attributes;
@@ -79,8 +83,8 @@ public final class Inode extends Cached {
     if (uncommittedBytes == 0 && bufferedChange == null) {
       return attributes;
     }
-    long size = Math.max(attributes.getSizeBytes(), bufferedEnd) + appendedBytes;
-    long stored = attributes.getStoredBytes();
+    long size = Math.max(isEmptied ? 0 : attributes.getSizeBytes(), bufferedEnd) + appendedBytes;
+    long stored = isEmptied ? 0 : attributes.getStoredBytes();
     Attributes.Builder visible =
         attributes.toBuilder()
             .setSizeBytes(size)
@@ -137,6 +141,17 @@ public final class Inode extends Cached {
 
   public @Nullable SetAttributes bufferedChange() {
     return bufferedChange;
+  }
+
+  /** Hides the stored content, while there is a {@link #bufferedChange}. */
+  @Internal
+  public void setEmptied(boolean isEmptied) {
+    this.isEmptied = isEmptied;
+  }
+
+  @Internal
+  public boolean isEmptied() {
+    return isEmptied;
   }
 
   public boolean isDirectory() {

@@ -2,6 +2,7 @@ package dev.trivet.mount.posix;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
+import dev.trivet.internal.Internal;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
@@ -88,6 +89,17 @@ public interface FileSystem {
 
   /** A new size or modification time is ordered after all earlier writes. */
   Attributes setAttributes(SetAttributes change);
+
+  /**
+   * Truncates an open file to zero, for O_TRUNC and ftruncate. Like a write, that may reach other
+   * mounts later, together with the new content.
+   *
+   * @param change sets nothing but the size
+   */
+  @Internal
+  default Attributes emptyOpenFile(SetAttributes change) {
+    return setAttributes(change);
+  }
 
   Xattrs xattrs(long inode);
 

@@ -16,6 +16,7 @@ import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.mount.writeback.FileBuffer;
 import dev.trivet.mount.writeback.FileBuffer.Layer;
 import dev.trivet.posix.FileLimits;
+import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -75,6 +76,9 @@ public final class OpenFile extends BufferedFile {
   /** Whether the kernel has written back mapped pages of it. */
   public volatile boolean hasMappedWrites;
 
+  /** Whether a writable descriptor has been closed, so that only a mapping may be left. */
+  public volatile boolean mayLackDescriptor;
+
   public OpenFile(Inode inode, MetadataCache cache, Changes changes, OpenFiles owner) {
     super(cache, inode.number(), inode.attributes().getSizeBytes(), MAX_UPLOADS);
     this.inode = inode;
@@ -117,7 +121,9 @@ public final class OpenFile extends BufferedFile {
     if (appends && !changes.status().getIsDelegated()) {
       return false;
     }
-    if (appends != isAppending && !isClean()) {
+    // The old content would show through a hole.
+    boolean leavesHole = inode.isEmptied() && offset > buffer.unjournaledEnd();
+    if (leavesHole || (appends != isAppending && !isClean())) {
       throw MetadataCache.retryAfter(this::commit);
     }
     isAppending = appends;
@@ -188,6 +194,26 @@ public final class OpenFile extends BufferedFile {
   }
 
   /**
+   * Buffers a truncation to zero, so that it shares the command of the writes that follow. Returns
+   * false if the file is owned or has uncommitted data. Must be called inside a run of the cache.
+   */
+  public boolean bufferEmptying(SetAttributes change) {
+    if (handles == 0 || mayAccept() || !isClean() || discardingTruncations > 0) {
+      return false;
+    }
+    Attributes stored = cache.inode(number()).attributes();
+    InodeRules.requireChangeable(stored, change);
+    if (stored.getReservedEnd() != 0) {
+      return false;
+    }
+    isAppending = false;
+    proposals.emptied(changes.now());
+    buffer.markAttributes();
+    report();
+    return true;
+  }
+
+  /**
    * Proposes the buffered writes and a later operation as one entry, if they need no upload and no
    * other writes are on their way. Must be called inside a run of the cache.
    *
@@ -222,7 +248,8 @@ public final class OpenFile extends BufferedFile {
   }
 
   private FilePart part(long offset, int length) {
-    long storedSize = cache.inode(number()).attributes().getSizeBytes();
+    Inode current = cache.inode(number());
+    long storedSize = current.isEmptied() ? 0 : current.attributes().getSizeBytes();
     if (isAppending && !isJournaled()) {
       return new FilePart(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
     }
@@ -288,7 +315,7 @@ public final class OpenFile extends BufferedFile {
     if (discardingTruncations > 0) {
       return false;
     }
-    List<Operation> operations = proposals.operations(layer.payload != null, isAppending);
+    List<Operation> operations = proposals.operations(layer, isAppending);
     if (trailing != null) {
       operations.add(trailing);
       trailing = null;

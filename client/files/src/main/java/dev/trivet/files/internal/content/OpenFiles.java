@@ -125,6 +125,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
           OpenFile file = track(cache.inode(number));
           file.handles += handles;
           file.isLinkable = isLinkable;
+          file.mayLackDescriptor = true;
           return file;
         });
   }

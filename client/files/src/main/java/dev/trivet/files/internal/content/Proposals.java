@@ -2,6 +2,7 @@ package dev.trivet.files.internal.content;
 
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.mount.cache.Inode;
+import dev.trivet.mount.writeback.FileBuffer;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.Write;
@@ -58,6 +59,12 @@ final class Proposals {
     }
   }
 
+  /** The next layer is to replace all content. */
+  void emptied(long now) {
+    written(now, /* isOwned= */ false);
+    inode.setEmptied(true);
+  }
+
   /** Returns false if the file is not new. The change must have explicit times. */
   boolean tryBuffer(SetAttributes change, long now) {
     if (isNew) {
@@ -75,8 +82,12 @@ final class Proposals {
         : change.toBuilder();
   }
 
-  /** The operations for the next layer. */
-  List<Operation> operations(boolean hasData, boolean isAppend) {
+  /**
+   * The operations for the next layer. A write must be the first, so a buffered truncation follows
+   * it, and cuts off the old content at the layer's end.
+   */
+  List<Operation> operations(FileBuffer.Layer layer, boolean isAppend) {
+    boolean hasData = layer.payload != null;
     isNew = false;
     Operation.Builder next = Operation.newBuilder().setTimeNanos(changedNanos).setIsAdmitted(true);
     List<Operation> operations = new ArrayList<>(2);
@@ -85,7 +96,11 @@ final class Proposals {
           next.setWrite(Write.newBuilder().setInode(inode.number()).setAppend(isAppend)).build());
     }
     SetAttributes.Builder change = buffered();
+    if (inode.isEmptied()) {
+      change.setSizeBytes(layer.end());
+    }
     if (hasAttributes
+        || inode.isEmptied()
         || !hasData
         || (change.hasModifyTimeNanos() && change.getModifyTimeNanos() != changedNanos)) {
       operations.add(next.setSetAttributes(change).build());
@@ -113,6 +128,7 @@ final class Proposals {
 
   void discard() {
     hasAttributes = false;
+    inode.setEmptied(false);
     inode.setBufferedChange(null, 0);
   }
 
