@@ -10,6 +10,7 @@ import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
+import dev.trivet.proto.log.Sharing;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,6 +114,28 @@ abstract class KernelMounts {
     } finally {
       System.clearProperty(KernelVersion.PROPERTY);
     }
+  }
+
+  /**
+   * Three mounts of a new volume that a program has filled. They have seen no change of its files,
+   * so they treat them as old ones. Each has noticed the others.
+   */
+  List<Mounted> mountFilled(Sharing mode, String fill, RequestObserver observer)
+      throws IOException, InterruptedException {
+    String volume = node.newSharedVolume(mode);
+    Mounted filler = mount(volume);
+    var _ = run(filler, fill);
+    filler.mount().close();
+    List<Mounted> three = mountThrice(volume, "", observer);
+    var _ = run(three.getLast(), "os.utime('.')");
+    return three;
+  }
+
+  /** A line of Python that puts the paths of mounts into the variable {@code mounts}. */
+  static String pathsOf(List<Mounted> mounts) {
+    return mounts.stream()
+        .map(each -> "'" + each.directory() + "'")
+        .collect(Collectors.joining(", ", "mounts = [", "]\n"));
   }
 
   /** Also has the framed connections that a replicated journal needs, which get no faults. */

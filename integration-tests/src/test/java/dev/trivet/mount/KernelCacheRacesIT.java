@@ -1,0 +1,236 @@
+package dev.trivet.mount;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.resume.RequestObserver;
+import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.Sharing;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What a program sees of names and content while another mount is changing them. */
+@Tag("system")
+final class KernelCacheRacesIT extends KernelMounts {
+  private static final String HELPERS =
+      """
+      from pathlib import Path
+      a, b, c = map(Path, mounts)
+      def begin(source, target):
+          # Returns when the cluster has made a rename, whose call then waits for the first mount.
+          threading.Thread(target=os.rename, args=(b / source, b / target)).start()
+          while Path(source).name in os.listdir((c / source).parent): time.sleep(0.005)
+      """;
+
+  private List<Mounted> mounts = List.of();
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void aRenameAListingAndALockLeaveNoCachedNameThatContradictsThem(Sharing mode) throws Exception {
+    String fill =
+        """
+        for directory in 'rename', 'list', 'lock':
+            os.mkdir(directory)
+            for name in 'old', 'new': open(f'{directory}/{name}', 'w').write(name)
+        open('guard', 'w').close()
+        """;
+    mounts = mountFilled(mode, fill, RequestObserver.NONE);
+    String script =
+        """
+        def rename():
+            os.rename(a / 'rename/old', a / 'rename/taken')
+            return (a / 'rename/taken').read_text()
+        def list(): return os.listdir(a / 'list') == ['old'] and (a / 'list/old').read_text()
+        def lock(): return fcntl.flock(guard, fcntl.LOCK_EX) or (a / 'lock/old').read_text()
+        def race(call):
+            all_cached.wait()
+            begin(f'{call.__name__}/new', f'{call.__name__}/old')
+            seen[call.__name__] = call()
+        calls, seen, guard = [rename, list, lock], {}, open(a / 'guard')
+        all_cached = threading.Barrier(3, lambda: [os.stat(f'{a}/{each.__name__}/old') for each in calls])
+        threads = [threading.Thread(target=race, args=(each,)) for each in calls]
+        for each in threads: each.start()
+        for each in threads: each.join()
+        print(sorted(seen.items()))
+        """;
+
+    assertThat(runOnAll(script)).isEqualTo("[('list', 'new'), ('lock', 'new'), ('rename', 'new')]");
+    assertThat(mounts.getFirst().delayedChanges()).isPositive();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void theLoserOfARaceToPublishADirectoryFindsTheWinner(Sharing mode) throws Exception {
+    AtomicBoolean holdsNext = new AtomicBoolean(true);
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    CompletableFuture<Void> lost = new CompletableFuture<>();
+    RequestObserver gate =
+        new RequestObserver() {
+          @Override
+          public void begin(Request request) {
+            if (request.opcode() == Opcode.RENAME && holdsNext.getAndSet(false)) {
+              arrived.complete(null);
+              lost.join();
+            }
+          }
+        };
+    mounts = mountFilled(mode, "os.makedirs('d/loser/l'); os.makedirs('d/winner/w')", gate);
+    String script =
+        """
+        def win(): input(); begin('d/winner', 'd/package'); print('won')
+        threading.Thread(target=win).start()
+        print('ready')
+        try: os.rename(a / 'd/loser', a / 'd/package')
+        except OSError as e: print(e.strerror, os.path.exists(a / 'd/package/w'))
+        """;
+    Process program = startReady(mounts.getFirst(), pathsOf(mounts) + HELPERS + script);
+
+    try {
+      arrived.join();
+      proceed(program);
+      assertThat(program.inputReader().readLine()).isEqualTo("won");
+    } finally {
+      lost.complete(null);
+    }
+
+    assertThat(program.inputReader().readLine()).isEqualTo("Directory not empty True");
+  }
+
+  @Test
+  void replacingFilesInManyDirectoriesWaitsForLeasesOnlyTwice() throws Exception {
+    String fill =
+        "for n in range(20): os.makedirs(f'site/{n}'); open(f'site/{n}/code', 'w').close()";
+    mounts = mountFilled(Sharing.SHARING_DELEGATED, fill, RequestObserver.NONE);
+    String script =
+        """
+        for n in range(20):
+            for each in range(20): os.stat(a / f'site/{each}/code')
+            (b / f'site/{n}/next').write_text('new')
+            os.rename(b / f'site/{n}/next', b / f'site/{n}/code')
+        print({(a / f'site/{n}/code').read_text() for n in range(20)})
+        """;
+
+    assertThat(runOnAll(script)).isEqualTo("{'new'}");
+    // A rename that is slower than the test expects can add one.
+    assertThat(mounts.getFirst().delayedChanges()).isBetween(1L, 3L);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void programsThatCloseAFileBeforeTheyUnmapItLoseNoUpdate(Sharing mode) throws Exception {
+    mounts = mountFilled(mode, "open('counter', 'wb').write(bytes(4096))", RequestObserver.NONE);
+    String script =
+        """
+        import ctypes
+        libc = ctypes.CDLL(None)
+        libc.mmap.restype = ctypes.c_void_p
+        for n in range(20):
+            fd = os.open(f'{mounts[n % 2]}/counter', os.O_RDWR)
+            at = ctypes.c_void_p(libc.mmap(None, 4096, 3, mmap.MAP_SHARED, fd, 0))
+            os.close(fd)
+            ctypes.c_byte.from_address(at.value).value += 1
+            if needs_msync: libc.msync(at, 4096, 4)
+            libc.munmap(at, 4096)
+        print((c / 'counter').read_bytes()[0])
+        """;
+
+    String header = hasLinux(6, 16) ? "needs_msync = False\n" : "needs_msync = True\n";
+    assertThat(runOnAll(header + script)).isEqualTo("20");
+  }
+
+  @Test
+  void anUnmountKeepsWhatIsMappedThroughACopyOfTheMount() throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    Mounted mounted = mount(volume);
+    String script =
+        """
+        import ctypes
+        CLONE_NEWNS, MS_REC, MS_PRIVATE, libc = 0x20000, 0x4000, 0x40000, ctypes.CDLL(None)
+        assert libc.unshare(CLONE_NEWNS) == 0
+        assert libc.mount(None, b'/', None, MS_REC | MS_PRIVATE, None) == 0
+        fd = os.open('file', os.O_CREAT | os.O_RDWR); os.ftruncate(fd, 65536)
+        pages = mmap.mmap(fd, 0); pages[:] = b'x' * 65536
+        print('ready'); input()
+        """;
+    var _ = startReady(mounted, script);
+
+    Unmount.run(mounted.directory());
+
+    assertThat(run(mount(volume), "print(open('file').read().count('x'))")).isEqualTo("65536");
+  }
+
+  @Test
+  void aRewriteTakesOneCommitAndKeepsNothingOfTheOldContent() throws Exception {
+    mounts =
+        mountFilled(Sharing.SHARING_STRICT, "open('f', 'w').write('x' * 9)", RequestObserver.NONE);
+    FaultyChannel writer = mounts.getFirst().channel();
+    writer.forgetCalls();
+    String rewrite =
+        """
+        for n in range(10): (a / 'f').write_text(str(n))
+        print((b / 'f').read_text())
+        """;
+
+    assertThat(runOnAll(rewrite)).isEqualTo("9");
+    // The periodic write-back can part a truncation from its writes if the machine stalls.
+    assertThat(writer.mutations()).hasSizeBetween(10, 12);
+
+    String variants =
+        """
+        def empty(change, flags=os.O_RDWR | os.O_TRUNC):
+            (b / 'f').write_text('x' * 9)
+            fd = os.open(a / 'f', flags); change(fd)
+            own = os.fstat(fd).st_size, (a / 'f').read_bytes(); os.close(fd)
+            seen = (c / 'f').read_bytes()
+            assert own == (len(seen), seen), (own, seen)
+            print(seen.replace(bytes(1), b'.')[:9].decode(), len(seen))
+        empty(lambda fd: None)
+        empty(lambda fd: None, os.O_RDONLY | os.O_TRUNC)
+        empty(lambda fd: os.pwrite(fd, b'hole', 2))
+        empty(lambda fd: (os.write(fd, b'a'), os.pwrite(fd, b'b', 3)))
+        empty(lambda fd: (os.write(fd, b'a'), os.ftruncate(fd, 3)))
+        empty(lambda fd: (os.write(fd, b'first'), os.ftruncate(fd, 0), os.pwrite(fd, b'2', 0)))
+        empty(lambda fd: (os.ftruncate(fd, 0), os.write(fd, b'end')), os.O_WRONLY | os.O_APPEND)
+        empty(lambda fd: os.write(fd, b'y' * (9 << 20)))
+        """;
+    assertThat(runOnAll(variants).lines())
+        .containsExactly(
+            " 0", " 0", "..hole 6", "a..b 4", "a.. 3", "2 1", "end 3", "yyyyyyyyy 9437184");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void readersSeldomFindAFileEmptyThatIsWrittenAtOnce(Sharing mode) throws Exception {
+    mounts =
+        mountFilled(mode, "os.mkdir('d'); open('d/old', 'w').write('0')", RequestObserver.NONE);
+    String script =
+        """
+        turn, empty = 0, set()
+        def read(mount):
+            while turn < 20:
+                for name in 'old', f'new-{(seen := turn)}':
+                    try:
+                        if not (mount / 'd' / name).read_text(): empty.add((name, seen))
+                    except FileNotFoundError: pass
+                time.sleep(0.001)
+        for each in b, c: threading.Thread(target=read, args=(each,)).start()
+        while turn < 20:
+            for name in 'old', f'new-{turn}': (a / 'd' / name).write_text('content')
+            turn += 1
+        print(len(empty))
+        """;
+
+    // The wait for a new file is limited, so a busy machine can miss some of the 40.
+    assertThat(Integer.parseInt(runOnAll(script))).isLessThan(10);
+  }
+
+  private String runOnAll(String script) throws Exception {
+    return run(mounts.getFirst(), pathsOf(mounts) + HELPERS + script);
+  }
+}
