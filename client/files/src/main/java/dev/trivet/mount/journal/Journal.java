@@ -75,28 +75,21 @@ public final class Journal implements AutoCloseable {
   private final Condition hasRoom = lock.newCondition();
 
   /** All uncommitted entries; {@code unsent} is the suffix that the sender has not taken. */
-  @GuardedBy("lock")
-  private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
 
-  @GuardedBy("lock")
-  private final Deque<JournalEntry> unsent = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<JournalEntry> unsent = new ArrayDeque<>();
 
-  @GuardedBy("lock")
-  private final Queue<Waiter> waiters =
+  @GuardedBy("lock") private final Queue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
 
-  @GuardedBy("lock")
-  private final Budget.Share share = ENTRIES.share();
+  @GuardedBy("lock") private final Budget.Share share = ENTRIES.share();
 
-  @GuardedBy("lock")
-  private long smallBytes;
+  @GuardedBy("lock") private long smallBytes;
 
-  @GuardedBy("lock")
-  private long unsentSmallBytes;
+  @GuardedBy("lock") private long unsentSmallBytes;
 
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
-  @GuardedBy("lock")
-  private long promptSequence;
+  @GuardedBy("lock") private long promptSequence;
 
   /** Set when the journal is started. */
   private volatile @Nullable CommandWindow window;
@@ -105,15 +98,12 @@ public final class Journal implements AutoCloseable {
   private volatile long committedSequence;
 
   /** Entries up to this one are sent without delay. */
-  @GuardedBy("lock")
-  private long urgentSequence;
+  @GuardedBy("lock") private long urgentSequence;
 
   /** Why the journal is stalled or has failed. */
-  @GuardedBy("lock")
-  private @Nullable TrivetException error;
+  @GuardedBy("lock") private @Nullable TrivetException error;
 
-  @GuardedBy("lock")
-  private boolean isClosed;
+  @GuardedBy("lock") private boolean isClosed;
 
   private Journal(Duration linger, @Nullable HolderNetwork holders) {
     this.replicator = holders == null ? null : new JournalReplicator(holders, this::entriesAfter);
@@ -189,8 +179,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private long add(JournalEntry entry) {
+  @GuardedBy("lock") private long add(JournalEntry entry) {
     entry.sequence = lastSequence + 1;
     entry.appendedNanos = System.nanoTime();
     lastSequence = entry.sequence;
@@ -288,8 +277,7 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private void hurry(long sequence) {
+  @GuardedBy("lock") private void hurry(long sequence) {
     urgentSequence = Math.max(urgentSequence, sequence);
     hasWork.signal();
   }
@@ -314,13 +302,11 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private boolean isFull() {
+  @GuardedBy("lock") private boolean isFull() {
     return uncommitted.size() >= MAX_ENTRIES || smallBytes >= MAX_SMALL_BYTES || !share.hasRoom(1);
   }
 
-  @GuardedBy("lock")
-  private void requireNoError() {
+  @GuardedBy("lock") private void requireNoError() {
     if (error != null) {
       throw error;
     }
@@ -379,30 +365,26 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock")
-  private List<JournalEntry> nextBatch() {
+  @GuardedBy("lock") private List<JournalEntry> nextBatch() {
     List<JournalEntry> batch = Batches.removeFirst(unsent);
     unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
     return batch;
   }
 
-  @GuardedBy("lock")
-  private boolean isDue() {
+  @GuardedBy("lock") private boolean isDue() {
     return !unsent.isEmpty()
         && (unsent.getFirst().sequence <= urgentSequence
             || isWorthSending()
             || lingerLeftNanos() <= 0);
   }
 
-  @GuardedBy("lock")
-  private boolean isWorthSending() {
+  @GuardedBy("lock") private boolean isWorthSending() {
     return unsent.size() >= Batches.MAX_OPERATIONS
         || unsentSmallBytes >= Batches.MAX_SHARED_BYTES
         || isFull();
   }
 
-  @GuardedBy("lock")
-  private long lingerLeftNanos() {
+  @GuardedBy("lock") private long lingerLeftNanos() {
     long now = System.nanoTime();
     long age = now - unsent.getFirst().appendedNanos;
     if (promptSequence >= unsent.getFirst().sequence) {

@@ -244,8 +244,7 @@ public final class ChangeFollower {
     }
   }
 
-  @GuardedBy("lock")
-  private void applyChange(VolumeChange change, long index) {
+  @GuardedBy("lock") private void applyChange(VolumeChange change, long index) {
     if (change.getPosition() <= applied) {
       return;
     }

@@ -76,27 +76,21 @@ final class EntryLeases {
   private final Lease anyName = new Lease();
 
   /** By inode, and by the negated number of a directory; oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Lease> leases = new LinkedHashMap<>();
 
   /** Oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Name, Lease> missing = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Name, Lease> missing = new LinkedHashMap<>();
 
   /** Bounded by the changes that the cluster lets wait for this mount. */
-  @GuardedBy("this")
-  private final List<OutdatedName> outdated = new ArrayList<>();
+  @GuardedBy("this") private final List<OutdatedName> outdated = new ArrayList<>();
 
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private final Deque<Revoked> revoked = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
 
-  @GuardedBy("this")
-  private long delayedChanges;
+  @GuardedBy("this") private long delayedChanges;
 
-  @GuardedBy("this")
-  private long lastDelayed;
+  @GuardedBy("this") private long lastDelayed;
 
   /**
    * @param nanoTime the clock by which the kernel expires names
@@ -145,8 +139,7 @@ final class EntryLeases {
     return true;
   }
 
-  @GuardedBy("this")
-  private boolean grantMissing(Name name, long nowEpochNanos) {
+  @GuardedBy("this") private boolean grantMissing(Name name, long nowEpochNanos) {
     removeExpired();
     // As for a present name, either this check fails or the change finds the lease.
     Attributes directory = cache.directoryWithout(name.parent(), name.name());
@@ -277,8 +270,7 @@ final class EntryLeases {
   }
 
   /** Returns false if there is nothing to wait for. */
-  @GuardedBy("this")
-  private boolean awaitLease(long position, long directory, @Nullable Lease lease) {
+  @GuardedBy("this") private boolean awaitLease(long position, long directory, @Nullable Lease lease) {
     if (lease == null || isOver(lease)) {
       return false;
     }

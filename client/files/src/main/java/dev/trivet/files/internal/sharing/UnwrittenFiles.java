@@ -23,8 +23,7 @@ final class UnwrittenFiles {
   private final LongSupplier nanoTime;
 
   /** When each got its name; oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Long> namedNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> namedNanos = new LinkedHashMap<>();
 
   UnwrittenFiles(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;

@@ -23,8 +23,7 @@ final class VolatileTrees {
   private final RecentInodes delayedTrees;
   private final RecentInodes volatileTrees;
 
-  @GuardedBy("this")
-  private long allCalmNanos;
+  @GuardedBy("this") private long allCalmNanos;
 
   /**
    * @param paths returns a directory and then its known ancestors

@@ -74,15 +74,12 @@ public final class KernelListings {
   private final boolean isExclusive;
 
   /** The directories without a caching handle; oldest first. */
-  @GuardedBy("this")
-  private final SequencedMap<Long, Listing> idle = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Listing> idle = new LinkedHashMap<>();
 
-  @GuardedBy("this")
-  private final Map<Long, Listing> open = new HashMap<>();
+  @GuardedBy("this") private final Map<Long, Listing> open = new HashMap<>();
 
   /** The positions of the changes whose drop is running. */
-  @GuardedBy("this")
-  private final List<Long> dropping = new ArrayList<>();
+  @GuardedBy("this") private final List<Long> dropping = new ArrayList<>();
 
   /**
    * @param dropPages makes the kernel drop the pages of a directory
@@ -210,8 +207,7 @@ public final class KernelListings {
     }
   }
 
-  @GuardedBy("this")
-  private void putIdle(long directory, Listing listing) {
+  @GuardedBy("this") private void putIdle(long directory, Listing listing) {
     idle.putLast(directory, listing);
     if (idle.size() > MAX_DIRECTORIES) {
       idle.pollFirstEntry();

@@ -24,8 +24,7 @@ public final class OutdatedNames {
   private final VolumeSession session;
 
   /** A thread runs while this is not empty. It removes a name when the kernel has dropped it. */
-  @GuardedBy("this")
-  private final Deque<ChangedName> pending = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<ChangedName> pending = new ArrayDeque<>();
 
   public OutdatedNames(KernelChannel kernel, VolumeSession session) {
     this.kernel = kernel;
