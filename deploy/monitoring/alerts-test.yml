@@ -275,6 +275,19 @@ tests:
           - {labels: '{alertname="TrivetBackupTooOld"}', value: 1}
           - {labels: '{alertname="TrivetBackupFailed"}', value: 1}
 
+  - name: a backup from the future is reported until the next one
+    interval: 1m
+    input_series:
+      - {series: 'trivet_backup_success_time_seconds{job="trivet", instance="n1"}', values: 2592000x10 660x10}
+    promql_expr_test:
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="TrivetBackupTooOld"}', value: 1}
+      - expr: sum without (alertstate, job, severity) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+
   - name: a mount waits and is then fenced
     interval: 1m
     input_series:

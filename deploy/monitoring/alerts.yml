@@ -231,12 +231,15 @@ groups:
           summary: "The last backup failed."
           runbook: docs/how-to/troubleshooting.md#backups-fail-or-are-old
 
+      # A date in the future comes from a wrong clock, and would hide the backup's age.
       - alert: TrivetBackupTooOld
-        expr: time() - max by (job) (trivet_backup_success_time_seconds) > 26 * 3600
+        expr: |
+          time() - max by (job) (trivet_backup_success_time_seconds) > 26 * 3600
+          or time() - max by (job) (trivet_backup_success_time_seconds) < -600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The last successful backup is over 26 hours old."
+          summary: "The last successful backup is over 26 hours old, or dated in the future."
           runbook: docs/how-to/troubleshooting.md#backups-fail-or-are-old
 
   - name: trivet-mounts

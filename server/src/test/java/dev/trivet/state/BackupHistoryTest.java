@@ -63,6 +63,18 @@ final class BackupHistoryTest {
   }
 
   @Test
+  void fromLevelNineOnTheLogOrdersTheHistory() {
+    machine.accept(add(record(1).setTakenMillis(Long.MAX_VALUE)));
+    machine.millis++;
+    machine.accept(add(record(2)));
+    assertThat(machine.read(BackupHistory::all)).map(BackupRecord::getId).startsWith(id(1));
+
+    machine.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_6).toBuilder());
+
+    assertThat(machine.read(BackupHistory::all)).map(BackupRecord::getId).startsWith(id(2));
+  }
+
+  @Test
   void anUpdateBeyondTheLimitsChangesNothing() {
     machine.accept(add(record(1)));
 

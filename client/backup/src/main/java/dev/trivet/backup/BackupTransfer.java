@@ -4,6 +4,7 @@ import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.BackupOrder;
 import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.internal.transfer.BackupCalls;
@@ -88,6 +89,7 @@ public final class BackupTransfer {
   private long unsentBytes;
 
   private ChangeMark mark = ChangeMark.getDefaultInstance();
+  private long logIndex;
 
   private BackupTransfer(
       BackupCalls calls,
@@ -149,7 +151,8 @@ public final class BackupTransfer {
       Definitions definitions) {
     try (RepositoryLock lock = repository.lockShared()) {
       repository.upgradeFor(cluster.getFeatureLevel());
-      EarlierRanges earlier = EarlierRanges.of(repository, cluster.getClusterId());
+      List<BackupSummary> existing = repository.backups().getBackupsList();
+      EarlierRanges earlier = EarlierRanges.of(repository, existing, cluster.getClusterId());
       ClusterDamage damage = new ClusterDamage(calls);
       long sentBytes = 0;
       for (int attempt = 1; ; attempt++) {
@@ -166,7 +169,7 @@ public final class BackupTransfer {
           try {
             transfer.sendContent();
             if (attempt == MAX_ATTEMPTS || !damage.locate()) {
-              return transfer.commit(lock, sentBytes, definitions);
+              return transfer.commit(lock, sentBytes, definitions, existing);
             }
             sentBytes += writer.finish();
           } finally {
@@ -253,7 +256,10 @@ public final class BackupTransfer {
 
   private void accept(BackupPart part) {
     switch (part.getKindCase()) {
-      case HEAD -> root.setHead(part.getHead());
+      case HEAD -> {
+        root.setHead(part.getHead());
+        logIndex = part.getLogIndex();
+      }
       case SECTION -> draft.begin(part.getSection());
       case CHUNK -> addChunk(part.getChunk());
       case EXCERPT -> sources.add(part.getExcerpt());
@@ -421,7 +427,10 @@ public final class BackupTransfer {
   }
 
   private BackupSummary commit(
-      RepositoryLock lock, long earlierSentBytes, Definitions definitions) {
+      RepositoryLock lock,
+      long earlierSentBytes,
+      Definitions definitions,
+      List<BackupSummary> existing) {
     if (definitions.getSerializedSize() > 0) {
       root.setDefinitions(definitions);
     }
@@ -439,10 +448,20 @@ public final class BackupTransfer {
     MetadataFile indexFile = repository.describe(indexBytes);
     long sentBytes =
         earlierSentBytes + writer.finish() + repository.write(StoredFile.of(indexFile), indexBytes);
-    BackupSummary backup = summaryOf(index).setIndex(indexFile).setSentBytes(sentBytes).build();
+    BackupSummary backup =
+        BackupOrder.placed(
+            summaryOf(index).setIndex(indexFile).setSentBytes(sentBytes).build(),
+            existing,
+            backupsBesides(existing));
     repository.commit(backup, lock);
     LostData.lines(index.getSectionsList()).forEach(repository.progress()::note);
     return backup;
+  }
+
+  private List<BackupSummary> backupsBesides(List<BackupSummary> known) {
+    Set<String> ids = new HashSet<>(repository.backupIds());
+    known.forEach(backup -> ids.remove(backup.getId()));
+    return repository.backups(List.copyOf(ids)).getBackupsList();
   }
 
   private void sendParts() {
@@ -469,12 +488,14 @@ public final class BackupTransfer {
         .setId(Repository.backupId(keys.getTakenMillis(), Long.hashCode(keys.getId())))
         .setClusterId(keys.getClusterId())
         .setTakenMillis(keys.getTakenMillis())
+        .setLogIndex(logIndex)
         .setRevision(keys.getRevision())
         .setKeys(index.getEnd().getKeys())
         .setUsers(keys.getUsers())
         .setVolumes(count(index, Section.Kind.VOLUME))
         .setBuckets(count(index, Section.Kind.BUCKET))
         .setServices(index.getDefinitions().getSwarm().getServicesCount())
+        .setLacksStacks(index.getDefinitions().getLacksStacks())
         .setWebhooks(index.getDefinitions().getWebhooksCount())
         .setSizeBytes(draft.contentBytes())
         .setLostExtents(draft.lostExtents())

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryReport {
   private static final int FEATURE_LEVEL = 3;
   private static final int SITE_LEVEL = 8;
+  private static final int STACKS_LEVEL = 9;
 
   /** Even with the longest names, these fit into the 32 KiB of a record. */
   private static final int MAX_SECTIONS = 100;
@@ -56,6 +57,7 @@ public final class HistoryReport {
                 ? BackupRecord.Site.ELSEWHERE
                 : RepositorySite.of(storage, status.getMembersList()));
       }
+      record.setLacksStacks(backup.getLacksStacks() && status.getFeatureLevel() >= STACKS_LEVEL);
       send(status, record.build(), Set.of());
     } catch (TrivetException e) {
       repository

@@ -10,6 +10,7 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.Internal;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +94,22 @@ public final class PathRestore implements AutoCloseable {
         case VOLUME_NOT_FOUND, NO_ENTRY, NOT_A_DIRECTORY, DATA_LOST, RESTORE_REFUSED -> e;
         default -> throw e;
       };
+    }
+  }
+
+  /** Whether the paths, which the backup must have, hold anything but directories. */
+  @Internal
+  public boolean hasFilesIn(BackupSummary backup) {
+    try (SavedVolume volume = volumeOf(backup)) {
+      AtomicBoolean hasFiles = new AtomicBoolean();
+      volume.walk(
+          select(backup, volume),
+          hasFiles,
+          (found, file) -> {
+            found.compareAndSet(false, !file.isDirectory());
+            return found.get() ? null : found;
+          });
+      return hasFiles.get();
     }
   }
 

@@ -136,12 +136,19 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
                   .setTakenMillis(about.clock().millis())
                   .setVersion(about.version())
                   .build();
-          Consumer<BackupPart> target =
+          Consumer<BackupPart> send =
               request.getWithPortableKeys() ? accessKeys.exportingTo(replies::send) : replies::send;
           Map<ExtentId, ByteRanges> lost = lostRanges(request);
           new JournalBarrier(log, store)
               .readClosed(
                   view -> {
+                    long index = Store.appliedIn(view).index();
+                    Consumer<BackupPart> target =
+                        part ->
+                            send.accept(
+                                part.hasHead()
+                                    ? part.toBuilder().setLogIndex(index).build()
+                                    : part);
                     // A standby's views may show rows that its store does not have yet.
                     if (request.getWithRanges()
                         && request.getWithExcerpts()

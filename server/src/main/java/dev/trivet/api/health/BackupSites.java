@@ -36,7 +36,8 @@ final class BackupSites {
         complete.stream()
             .filter(BackupSites::isElsewhere)
             .findFirst()
-            .map(other -> Duration.ofMillis(newest.getTakenMillis() - other.getTakenMillis()));
+            .map(
+                other -> Duration.ofMillis(newest.getRecordedMillis() - other.getRecordedMillis()));
     if (lag.isPresent() && lag.get().compareTo(MAX_LAG) <= 0) {
       return Optional.empty();
     }

@@ -103,7 +103,7 @@ public final class ClusterVerdict {
     findings.addAll(
         StandbyFindings.isStandby(status)
             ? StandbyFindings.of(status.getStandby(), status.getClockMillis())
-            : Findings.ofBackups(status.getBackup(), status.getClockMillis()));
+            : BackupFindings.of(status.getBackup(), status.getClockMillis()));
     status.getMembersList().forEach(member -> joining(member).ifPresent(findings::add));
     Findings.ofKeyHistory(status).ifPresent(findings::add);
     // A backup that is missing, old or failed matters more than where the others are.

@@ -3,9 +3,6 @@ package dev.trivet.api.health;
 import dev.trivet.extents.internal.io.Inodes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.proto.backup.BackupResult;
-import dev.trivet.proto.backup.BackupSchedule;
-import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.console.Verdict.Level;
@@ -16,9 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The verdict's findings about disk space, moves, backups and journals. The thresholds are those of
- * the alerts {@code TrivetDiskFull}, {@code TrivetDiskLow} and, without a schedule, {@code
- * TrivetBackupTooOld}.
+ * The verdict's findings about disk space, moves and journals. The thresholds are those of the
+ * alerts {@code TrivetDiskFull} and {@code TrivetDiskLow}.
  */
 final class Findings {
   /** A write that does not fit is rejected and removed, so a full disk keeps a few bytes. */
@@ -28,12 +24,8 @@ final class Findings {
   private static final long LARGE_HISTORY_REVISIONS = 1_000_000;
   private static final long LARGE_HISTORY_BYTES = 1L << 30;
 
-  /** A daily backup may take two hours. */
-  static final Duration MAX_BACKUP_AGE = Duration.ofHours(26);
-
   private static final String FREE_SPACE =
       "delete data or snapshots, empty the trash with 'trivet volume purge --all', enlarge the disks, or add a server";
-  private static final String BACK_UP = "run 'trivet backup create' at least once a day";
 
   private Findings() {}
 
@@ -124,76 +116,6 @@ final class Findings {
                         .formatted(
                             leader.getKeyHistoryRevisions(), leader.getKeyHistoryBytes() >> 20),
                     "start every node with --auto-compaction-retention 24h, or run 'trivet compact REVISION'"));
-  }
-
-  static List<Finding> ofBackups(BackupStatus backups, long nowMillis) {
-    List<Finding> findings = new ArrayList<>();
-    BackupResult last = backups.getLast();
-    if (!last.getError().isEmpty()) {
-      findings.add(
-          last.getBackupId().isEmpty()
-              ? warning(
-                  Kind.BACKUP_FAILED,
-                  "The last backup failed",
-                  "fix the error that 'trivet cluster status' shows, and back up again")
-              : warning(
-                  Kind.BACKUP_INCOMPLETE,
-                  "The last backup is incomplete",
-                  "restore or delete the files and blobs that it could not read, and back up again"));
-    }
-    String nextStep =
-        backups.hasSchedule()
-            ? "check that the scheduled backup runs; if its interval has changed, run 'trivet backup expect'"
-            : BACK_UP;
-    Duration age = Duration.ofMillis(nowMillis - backups.getLastSuccess().getBeganMillis());
-    if (!backups.hasLastSuccess()) {
-      String what = findings.isEmpty() ? "backup" : "complete backup";
-      findings.add(warning(Kind.BACKUP_MISSING, "The cluster has no " + what, nextStep));
-    } else if (age.compareTo(maxAge(backups)) > 0) {
-      String old = age(age) + " old";
-      findings.add(warning(Kind.BACKUP_OLD, "The last complete backup is " + old, nextStep));
-    }
-    ofVerification(backups, nowMillis).ifPresent(findings::add);
-    return findings;
-  }
-
-  /** The interval, and time for the next backup to finish. */
-  private static Duration maxAge(BackupStatus backups) {
-    long interval = backups.getSchedule().getIntervalMillis();
-    return interval == 0
-        ? MAX_BACKUP_AGE
-        : Duration.ofMillis(
-            interval
-                + Math.clamp(
-                    interval, Duration.ofMinutes(10).toMillis(), Duration.ofHours(2).toMillis()));
-  }
-
-  private static Optional<Finding> ofVerification(BackupStatus backups, long nowMillis) {
-    if (!backups.getVerification().getError().isEmpty()) {
-      return Optional.of(
-          warning(
-              Kind.BACKUP_VERIFICATION_FAILED,
-              "The last verification of the backups failed",
-              "run 'trivet backup verify', and follow its advice until it passes"));
-    }
-    BackupSchedule schedule = backups.getSchedule();
-    Duration age =
-        Duration.ofMillis(
-            nowMillis
-                - (backups.hasVerification()
-                    ? backups.getVerification().getEndedMillis()
-                    : schedule.getSinceMillis()));
-    // A verification follows a backup, and may take long.
-    Duration limit =
-        Duration.ofDays(1)
-            .plusMillis(schedule.getVerifyIntervalMillis() + schedule.getIntervalMillis());
-    return schedule.getVerifyIntervalMillis() == 0 || age.compareTo(limit) <= 0
-        ? Optional.empty()
-        : Optional.of(
-            warning(
-                Kind.BACKUP_UNVERIFIED,
-                "The backups have not been verified for " + age(age),
-                "read the log of the scheduled backup, or run 'trivet backup verify'"));
   }
 
   static String age(Duration age) {

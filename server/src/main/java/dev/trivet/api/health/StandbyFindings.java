@@ -1,5 +1,6 @@
 package dev.trivet.api.health;
 
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
@@ -25,12 +26,14 @@ final class StandbyFindings {
     FollowerReport follower = standby.getFollower();
     long silentMillis = nowMillis - follower.getReportedMillis();
     if (follower.getIntervalMillis() > 0
-        && silentMillis - SILENCE_MILLIS > follower.getIntervalMillis()) {
+        && Math.abs(silentMillis) - SILENCE_MILLIS > follower.getIntervalMillis()) {
       findings.add(
           Findings.warning(
               Kind.STANDBY_FAILED,
-              "The standby has not checked its repository for "
-                  + Findings.age(Duration.ofMillis(silentMillis)),
+              silentMillis < 0
+                  ? "The standby's last check of its repository is dated in the future"
+                  : "The standby has not checked its repository for "
+                      + Findings.age(Duration.ofMillis(silentMillis)),
               "start 'trivet standby follow' again"));
     } else if (!follower.getError().isEmpty()) {
       findings.add(
@@ -42,13 +45,17 @@ final class StandbyFindings {
     long maxLag =
         follower.getMaxLagMillis() > 0
             ? follower.getMaxLagMillis()
-            : Findings.MAX_BACKUP_AGE.toMillis();
+            : BackupFindings.MAX_AGE.toMillis();
     if (standby.getBackupId().isEmpty()) {
       findings.add(
           Findings.warning(
               Kind.STANDBY_BEHIND,
               "The standby has no data yet",
               "let 'trivet standby follow' finish the first backup"));
+    } else if (BackupTimes.isInFuture(standby.getTakenMillis(), nowMillis)) {
+      findings.add(
+          BackupFindings.futureDate(
+              Kind.STANDBY_BEHIND, "The standby's data", standby.getTakenMillis() - nowMillis));
     } else if (standby.getLagMillis() > maxLag) {
       findings.add(
           Findings.warning(

@@ -46,6 +46,7 @@ public final class StateFindings {
     findings.addAll(MappedConflicts.findings(volumes, viewer::nameOf));
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {
+      BackupFindings.ofStacks(rows).ifPresent(findings::add);
       BackupSites.finding(rows).ifPresent(findings::add);
     }
     return findings;

@@ -2,6 +2,7 @@ package dev.trivet.api.monitor;
 
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.etcd.MaintenanceService;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.Member;
@@ -135,8 +136,8 @@ record StateMetrics(Monitoring.Sources node) implements MetricSource {
     if (backups.hasLastSuccess()) {
       page.gauge(
           "trivet_backup_success_time_seconds",
-          "When the last successful backup began, since the Unix epoch.",
-          backups.getLastSuccess().getBeganMillis() / 1000);
+          "When the last successful backup was taken, since the Unix epoch.",
+          BackupTimes.takenMillis(backups.getLastSuccess()) / 1000);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.HistoryUpdate;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
@@ -42,7 +43,12 @@ public final class BackupHistory {
         records.add(BackupRuns.parse(BackupRecord.parser(), cursor.value()));
       }
     }
-    records.sort(Comparator.comparingLong(BackupRecord::getTakenMillis).reversed());
+    Comparator<BackupRecord> order = Comparator.comparingLong(BackupRecord::getTakenMillis);
+    if (FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_6) {
+      // Unlike a node's clock, the log's time never goes back.
+      order = Comparator.comparingLong(BackupRecord::getRecordedMillis).thenComparing(order);
+    }
+    records.sort(order.reversed());
     return records;
   }
 

@@ -67,6 +67,10 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.getStandby().getBegin().getLogIndex() != 0
+        || command.getBackupRun().getHistory().getAdded().getLacksStacks()) {
+      return VERSION_0_6;
+    }
     if (command.getStandby().getPromote().getRevisionBump() != 0
         || command.getRestoreStep().getFinish().getRevisionBump() != 0
         || command.getRestore().getEnd().getRevisionBump() != 0

@@ -39,7 +39,7 @@ final class BackupSitesTest {
     BackupRecord.Builder backup =
         BackupRecord.newBuilder()
             .setLocation("/backups")
-            .setTakenMillis(Duration.ofDays(100 - Long.parseLong(parts[1])).toMillis());
+            .setRecordedMillis(Duration.ofDays(100 - Long.parseLong(parts[1])).toMillis());
     return switch (parts[0]) {
       case "own" -> backup.setSite(BackupRecord.Site.OWN_SERVERS).build();
       case "away" -> backup.setSite(BackupRecord.Site.ELSEWHERE).build();

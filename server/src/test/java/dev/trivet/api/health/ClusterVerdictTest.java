@@ -3,6 +3,7 @@ package dev.trivet.api.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.health.ClusterVerdict.Alarms;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.DutyStatus;
 import dev.trivet.proto.api.MemberStatus;
@@ -11,6 +12,7 @@ import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -130,7 +132,42 @@ final class ClusterVerdictTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"26, 11,", "27, 0, STANDBY_BEHIND", "1, 12, STANDBY_FAILED"})
+  @CsvSource({
+    "30, 1, 1,",
+    "-30, 1, 1,",
+    "30, 27, 2, BACKUP_OLD",
+    "30, 1, 9, BACKUP_UNVERIFIED",
+    "0, -1, 1, BACKUP_OLD"
+  })
+  void agesAreRightAlsoIfTheLogsTimeIsNot(
+      int logAheadDays, int ageHours, int unverifiedDays, @Nullable String kind) {
+    long logNow = NOW + Duration.ofDays(logAheadDays).toMillis();
+    Duration age = Duration.ofHours(ageHours);
+    ClusterStatusResponse.Builder status = status("up up up");
+    status
+        .getBackupBuilder()
+        .getLastSuccessBuilder()
+        .setBackupId(BackupTimes.IN_ID.format(Instant.ofEpochMilli(NOW).minus(age)) + "-0123abcd")
+        .setBeganMillis(logNow - age.toMillis());
+    status
+        .getBackupBuilder()
+        .getScheduleBuilder()
+        .setIntervalMillis(Duration.ofHours(6).toMillis())
+        .setVerifyIntervalMillis(Duration.ofDays(7).toMillis())
+        .setSinceMillis(logNow - Duration.ofDays(unverifiedDays).toMillis());
+
+    assertThat(ClusterVerdict.of(status.build(), NO_ALARMS).getFindingsList())
+        .map(finding -> finding.getKind().name())
+        .isEqualTo(Stream.ofNullable(kind).toList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "26, 11,",
+    "27, 0, STANDBY_BEHIND",
+    "1, 12, STANDBY_FAILED",
+    "1, -12, STANDBY_FAILED"
+  })
   void aStandbyOfOneServerNeedsOnlyRecentDataAndItsFollower(
       int lagHours, int silentMinutes, @Nullable String kind) {
     ClusterStatusResponse.Builder status = status("up").clearBackup();

@@ -3,6 +3,7 @@ package dev.trivet.backup.repository;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.trivet.backup.internal.BackupOrder;
 import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.internal.ContentWriter;
 import dev.trivet.backup.internal.SavedIndex;
@@ -10,6 +11,7 @@ import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupListing;
@@ -20,13 +22,9 @@ import dev.trivet.proto.backup.SectionIndex;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
@@ -41,8 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Repository {
   static final String BACKUPS = "backups";
-  static final Comparator<BackupSummary> OLDEST_FIRST =
-      Comparator.comparingLong(BackupSummary::getTakenMillis).thenComparing(BackupSummary::getId);
 
   // Below these feature levels, a cluster can go back to a version that rejects the format.
   private static final int FORMAT_2_LEVEL = 7;
@@ -50,8 +46,6 @@ public final class Repository {
 
   private static final String CONFIG = "config";
   private static final String ID = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
-  private static final DateTimeFormatter ID_TIME =
-      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
    * How a command uses a repository.
@@ -70,7 +64,8 @@ public final class Repository {
   private volatile byte format;
 
   /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
-  @GuardedBy("this") private @Nullable Catalog lastCatalog;
+  @GuardedBy("this")
+  private @Nullable Catalog lastCatalog;
 
   private Repository(Storage storage, Envelope envelope, Options options, byte format) {
     this.format = format;
@@ -204,9 +199,9 @@ public final class Repository {
     return new CatalogWriter(this, lock);
   }
 
-  /** Sorts by time, to the second. */
+  /** Begins with the date, which need not agree with the order of {@link #backups()}. */
   public static String backupId(long takenMillis, int random) {
-    return ID_TIME.format(Instant.ofEpochMilli(takenMillis))
+    return BackupTimes.IN_ID.format(Instant.ofEpochMilli(takenMillis))
         + "-"
         + HexFormat.of().toHexDigits(random);
   }
@@ -247,10 +242,16 @@ public final class Repository {
 
   /** All backups, oldest first. */
   public BackupListing backups() {
+    return backups(backupIds());
+  }
+
+  /** Those of these backups that still exist, oldest first. */
+  @Internal
+  public BackupListing backups(List<String> ids) {
     Queue<BackupSummary> intact = new ConcurrentLinkedQueue<>();
     Set<String> damaged = new ConcurrentSkipListSet<>();
     Workers.forEach(
-        backupIds(),
+        ids,
         id -> {
           try {
             intact.add(summary(id));
@@ -263,7 +264,7 @@ public final class Repository {
           }
         });
     return BackupListing.newBuilder()
-        .addAllBackups(intact.stream().sorted(OLDEST_FIRST).toList())
+        .addAllBackups(intact.stream().sorted(BackupOrder.OLDEST_FIRST).toList())
         .addAllDamagedIds(damaged)
         .build();
   }

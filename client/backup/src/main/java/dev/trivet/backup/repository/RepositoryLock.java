@@ -102,7 +102,8 @@ public final class RepositoryLock implements AutoCloseable {
       if (!NAME.matcher(otherName).matches()) {
         continue;
       }
-      if (now - other.getValue() > EXPIRY.toMillis() || hasExited(otherName)) {
+      // A file from the future was written before the storage's clock was set back.
+      if (Math.abs(now - other.getValue()) > EXPIRY.toMillis() || hasExited(otherName)) {
         storage.delete(otherName);
       } else if (name.startsWith(EXCLUSIVE) || otherName.startsWith(EXCLUSIVE)) {
         return otherName;

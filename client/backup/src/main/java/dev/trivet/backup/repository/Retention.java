@@ -1,5 +1,6 @@
 package dev.trivet.backup.repository;
 
+import dev.trivet.backup.internal.BackupOrder;
 import dev.trivet.proto.backup.BackupSummary;
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -19,7 +20,8 @@ import java.util.stream.Stream;
  * Which backups a prune keeps: the last few, and the newest one of each of the last hours, days,
  * weeks and months (UTC) that have any. The rules apply to each cluster's backups separately, so a
  * new, empty cluster cannot push out the backups of the one that it replaces. A damaged or
- * incomplete backup never pushes out one that may have what it lacks.
+ * incomplete backup never pushes out one that may have what it lacks, and the last backup with
+ * stacks stays while all later ones lack them.
  */
 public record Retention(int last, int hourly, int daily, int weekly, int monthly) {
   public static final Retention ALL = new Retention(0, 0, 0, 0, 0);
@@ -39,10 +41,10 @@ public record Retention(int last, int hourly, int daily, int weekly, int monthly
     Set<BackupSummary> sound = new HashSet<>(backups);
     flawed.forEach(group -> group.forEach(sound::remove));
     Set<String> kept = new HashSet<>();
-    keep(sound.stream().sorted(Repository.OLDEST_FIRST).toList(), kept);
+    keep(sound.stream().sorted(BackupOrder.OLDEST_FIRST).toList(), kept);
     for (List<BackupSummary> group : flawed) {
       keep(
-          Stream.concat(sound.stream(), group.stream()).sorted(Repository.OLDEST_FIRST).toList(),
+          Stream.concat(sound.stream(), group.stream()).sorted(BackupOrder.OLDEST_FIRST).toList(),
           kept);
     }
     return kept;
@@ -58,6 +60,11 @@ public record Retention(int last, int hourly, int daily, int weekly, int monthly
       keep(ofCluster, daily, backup -> time(backup).toLocalDate(), kept);
       keep(ofCluster, weekly, backup -> time(backup).toLocalDate().with(DayOfWeek.MONDAY), kept);
       keep(ofCluster, monthly, backup -> YearMonth.from(time(backup)), kept);
+      ofCluster.stream()
+          .filter(backup -> !backup.getLacksStacks())
+          .findFirst()
+          .filter(backup -> backup.getServices() > 0)
+          .ifPresent(backup -> kept.add(backup.getId()));
     }
   }
 

@@ -371,6 +371,19 @@ final class RepositoryTest {
     assertThat(limit.reserve(100, now + 60_000_000_000L)).isEqualTo(100_000_000);
   }
 
+  @Test
+  void aLockFromBeforeTheStoragesClockWasSetBackExpires() {
+    String name = "locks/exclusive-0123456789abcdef";
+    storage().put(name, new byte[0]);
+    long nextMonth = System.currentTimeMillis() + Duration.ofDays(30).toMillis();
+    assertThat(directory.resolve(name).toFile().setLastModified(nextMonth)).isTrue();
+
+    RepositoryLock.shared(storage(), Duration.ZERO, options(null, Duration.ZERO).progress())
+        .close();
+
+    assertThat(directory.resolve(name)).doesNotExist();
+  }
+
   private void ageLocks() {
     storage()
         .list(

@@ -21,6 +21,7 @@ import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.PruneReport;
@@ -81,6 +82,10 @@ public final class BackupCommand {
       listing
           .getDamagedIdsList()
           .forEach(damaged -> output.hint("backup " + damaged + " is damaged"));
+      listing.getBackupsList().stream()
+          .filter(each -> BackupTimes.isInFuture(each.getTakenMillis(), System.currentTimeMillis()))
+          .forEach(
+              each -> output.hint("warning: backup " + each.getId() + " is dated in the future"));
     } else {
       output.show(
           () -> listing,
@@ -289,7 +294,9 @@ public final class BackupCommand {
           backup.getBuckets(),
           ProgressBar.size(backup.getSizeBytes()),
           ProgressBar.size(backup.getSentBytes()),
-          backup.getLostExtents() == 0 ? "complete" : "INCOMPLETE");
+          backup.getLostExtents() > 0
+              ? "INCOMPLETE"
+              : backup.getLacksStacks() ? "NO-STACKS" : "complete");
     }
     table.print(output);
   }

@@ -57,7 +57,7 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
         TerminalProgress progress = new TerminalProgress(output)) {
       Repository repository = Repository.open(storage, repo.options(progress));
       BackupSummary backup =
-          new BackupFinder(repository)
+          BackupFinder.ofOptionalCluster(repository, connection, id)
               .with(
                   id,
                   restoresWebhooks ? "webhooks" : "stacks or webhooks",

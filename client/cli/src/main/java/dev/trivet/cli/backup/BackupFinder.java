@@ -1,29 +1,72 @@
 package dev.trivet.cli.backup;
 
+import com.google.common.base.Supplier;
+import com.google.common.base.Suppliers;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer.Target;
+import dev.trivet.backup.internal.BackupOrder;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
+import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the backup that a command's arguments mean. */
+/**
+ * Finds the backup that a command's arguments mean. Without an ID, that is one of the command's own
+ * cluster. Another cluster's is taken only if no other fits, and with a note.
+ */
 final class BackupFinder {
   private static final String LATEST = "latest";
   private static final int LISTED_MATCHES = 3;
 
-  private final Repository repository;
+  /** How many earlier backups are searched for the content of an empty volume or bucket. */
+  private static final int SEARCHED_FOR_CONTENT = 50;
 
+  private final Repository repository;
+  private final String cluster;
+  private final Supplier<BackupListing> listing;
+
+  /** For a command without a cluster. */
   BackupFinder(Repository repository) {
+    this(repository, "");
+  }
+
+  /**
+   * @param cluster the ID of the command's cluster; empty if it is not known
+   */
+  BackupFinder(Repository repository, String cluster) {
     this.repository = repository;
+    this.cluster = cluster;
+    this.listing = Suppliers.memoize(repository::backups);
+  }
+
+  /** For a command that works without a cluster. It asks one only to choose among several. */
+  static BackupFinder ofOptionalCluster(
+      Repository repository, Connection connection, String argument) {
+    BackupFinder finder = new BackupFinder(repository);
+    if (isNamed(argument) || !connection.hasEndpoints() || finder.clusters().size() < 2) {
+      return finder;
+    }
+    try (TrivetClient client = connection.connect()) {
+      return new BackupFinder(repository, client.cluster().status().getClusterId());
+    } catch (TrivetException _) {
+      return finder;
+    }
   }
 
   /**
@@ -33,7 +76,12 @@ final class BackupFinder {
   String idOf(String argument) {
     String text = argument.strip();
     if (text.equalsIgnoreCase(LATEST)) {
-      BackupSummary newest = newest(_ -> true);
+      BackupSummary newest = checked(newestFirst().findFirst().orElse(null));
+      if (newest != null && clusters().size() > 1) {
+        note(
+            "the latest backup is %s, of cluster %s"
+                .formatted(newest.getId(), newest.getClusterId()));
+      }
       return newest == null ? text : newest.getId();
     }
     List<String> matches =
@@ -55,23 +103,19 @@ final class BackupFinder {
     return !text.isEmpty() && id.regionMatches(true, offset, text, 0, text.length());
   }
 
-  /**
-   * The backup to restore from: the named one, or else the newest that suits the target.
-   *
-   * @param cluster the ID of the cluster to restore into
-   */
-  BackupSummary toRestore(String argument, Target target, String cluster) {
-    BackupSummary named = isNamed(argument) ? repository.summary(idOf(argument)) : null;
+  /** The backup to restore from: the named one, or else the newest that suits the target. */
+  BackupSummary toRestore(String argument, Target target) {
     if (target.equals(Target.EVERYTHING)) {
-      return named != null ? named : newestOfAnother(cluster);
-    }
-    if (named != null && holds(named, target)) {
-      return named;
+      return isNamed(argument) ? named(argument) : newestOfAnother();
     }
     String wanted =
         Sections.describe(
             Section.newBuilder().setKind(target.kind()).setName(target.sourceName()).build());
-    BackupSummary last = newest(backup -> holds(backup, target));
+    BackupSummary named = isNamed(argument) ? named(argument) : null;
+    if (named != null && holds(named, target)) {
+      return named;
+    }
+    BackupSummary last = substitute(named, backup -> holds(backup, target));
     if (last == null) {
       throw new CommandFailure(
           missing(target, "the repository has no " + wanted + " in any backup"),
@@ -80,33 +124,61 @@ final class BackupFinder {
     if (named != null) {
       throw new CommandFailure(
           missing(target, "backup " + named.getId() + " has no " + wanted),
-          "restore it from backup " + last.getId() + ", the last one that has it");
+          "restore it from " + describe(last, named) + ", the last one that has it");
     }
-    if (!last.equals(repository.backups().getBackupsList().getLast())) {
-      repository.progress().note("later backups do not have " + wanted + "; using " + last.getId());
+    if (!isLastOfItsCluster(last)) {
+      note("later backups do not have " + wanted + "; using " + last.getId());
     }
     return last;
   }
 
-  /** The named backup, or else the newest that has all paths. */
+  /**
+   * The named backup, or else the newest that has all paths. Directories that have no files count
+   * as missing if an earlier backup has files there.
+   */
   BackupSummary withPaths(String argument, Target volume, PathRestore paths) {
-    BackupSummary first = toRestore(argument, volume, "");
+    BackupSummary first = toRestore(argument, volume);
     TrivetException problem = paths.problemWith(first);
-    if (problem == null) {
+    if (problem == null && paths.hasFilesIn(first)) {
       return first;
     }
-    BackupSummary last = newest(backup -> paths.problemWith(backup) == null);
+    Predicate<BackupSummary> hasPaths = backup -> paths.problemWith(backup) == null;
+    BackupSummary last =
+        problem == null ? first : checked(newestOf(first.getClusterId(), hasPaths).orElse(null));
+    if (last != null && (problem == null || !paths.hasFilesIn(last))) {
+      last =
+          earlierThan(last)
+              .filter(unlessDamaged(hasPaths.and(paths::hasFilesIn)))
+              .findFirst()
+              .orElse(last);
+    }
+    if (problem == null) {
+      if (first.equals(last)) {
+        return first;
+      }
+      problem =
+          ErrorCode.NO_ENTRY.exception(
+              "backup " + first.getId() + " has only empty directories there");
+    }
+    if (last == null) {
+      last =
+          newestFirst()
+              .filter(backup -> !backup.getClusterId().equals(first.getClusterId()))
+              .filter(unlessDamaged(hasPaths))
+              .findFirst()
+              .orElse(null);
+    }
     if (last == null) {
       throw new CommandFailure(
           problem,
           "no backup has all the paths intact; give each from the volume's root, without its mount"
               + " point, or restore them one by one");
     }
-    if (isNamed(argument)) {
+    if (isNamed(argument) || !last.getClusterId().equals(first.getClusterId())) {
       throw new CommandFailure(
-          problem, "restore it from backup " + last.getId() + ", the last one that has it");
+          problem, "restore it from " + describe(last, first) + ", the last one that has it");
     }
-    repository.progress().note(problem.getMessage() + "; using " + last.getId());
+    note(problem.getMessage() + "; using " + last.getId());
     return last;
   }
 
@@ -116,11 +188,11 @@ final class BackupFinder {
    * @param what completes "no backup has ..."
    */
   BackupSummary with(String argument, String what, Predicate<BackupSummary> has) {
-    BackupSummary named = isNamed(argument) ? repository.summary(idOf(argument)) : null;
+    BackupSummary named = isNamed(argument) ? named(argument) : null;
     if (named != null && has.test(named)) {
       return named;
     }
-    BackupSummary last = newest(has);
+    BackupSummary last = substitute(named, has);
     if (last == null) {
       throw new CommandFailure(
           ErrorCode.BACKUP_NOT_FOUND.exception("no backup has " + what),
@@ -129,32 +201,71 @@ final class BackupFinder {
     if (named != null) {
       throw new CommandFailure(
           ErrorCode.BACKUP_NOT_FOUND.exception("backup " + named.getId() + " lacks " + what),
-          "use backup " + last.getId() + ", the last suitable one");
+          "use " + describe(last, named) + ", the last suitable one");
     }
-    if (!last.equals(repository.backups().getBackupsList().getLast())) {
-      repository.progress().note("later backups lack " + what + "; using " + last.getId());
+    if (!isLastOfItsCluster(last)) {
+      note("later backups lack " + what + "; using " + last.getId());
     }
     return last;
   }
 
   /** The ID of the same cluster's last earlier backup that lacks nothing; null if there is none. */
   @Nullable String lastComplete(BackupSummary incomplete) {
-    return repository.backups().getBackupsList().reversed().stream()
+    return earlierThan(incomplete)
         .filter(each -> each.getLostExtents() == 0)
-        .filter(each -> each.getClusterId().equals(incomplete.getClusterId()))
-        .filter(each -> each.getTakenMillis() < incomplete.getTakenMillis())
         .map(BackupSummary::getId)
         .findFirst()
         .orElse(null);
+  }
+
+  /** Names an earlier backup for each wanted volume or bucket that has been emptied since. */
+  void warnOfEmptied(BackupSummary backup, Predicate<Section> isWanted) {
+    Set<String> empty =
+        sectionsOf(backup)
+            .filter(isWanted)
+            .filter(each -> each.getKind() != Section.Kind.CLUSTER && each.getSizeBytes() == 0)
+            .map(Sections::describe)
+            .collect(Collectors.toCollection(HashSet::new));
+    if (empty.isEmpty()) {
+      return;
+    }
+    Predicate<BackupSummary> explainsTheRest =
+        earlier -> {
+          for (Section each : sectionsOf(earlier).toList()) {
+            if (each.getSizeBytes() > 0 && empty.remove(Sections.describe(each))) {
+              note(
+                  "warning: %s has no data in backup %s; backup %s has %s"
+                      .formatted(
+                          Sections.describe(each),
+                          backup.getId(),
+                          earlier.getId(),
+                          ProgressBar.size(each.getSizeBytes())));
+            }
+          }
+          return empty.isEmpty();
+        };
+    var _ =
+        earlierThan(backup).limit(SEARCHED_FOR_CONTENT).anyMatch(unlessDamaged(explainsTheRest));
+  }
+
+  /** The same cluster's backups before this one, newest first. */
+  Stream<BackupSummary> earlierThan(BackupSummary backup) {
+    return newestFirst()
+        .filter(each -> each.getClusterId().equals(backup.getClusterId()))
+        .filter(each -> BackupOrder.OLDEST_FIRST.compare(each, backup) < 0);
   }
 
   private static boolean isNamed(String argument) {
     return !argument.isBlank() && !argument.strip().equalsIgnoreCase(LATEST);
   }
 
+  private BackupSummary named(String argument) {
+    return repository.summary(idOf(argument));
+  }
+
   /** A schedule may have backed up the new, empty cluster already. */
-  private BackupSummary newestOfAnother(String cluster) {
-    BackupSummary newest = newest(backup -> !backup.getClusterId().equals(cluster));
+  private BackupSummary newestOfAnother() {
+    BackupSummary newest = checked(newestOfOnlyOther(_ -> true).orElse(null));
     if (newest == null) {
       throw ErrorCode.RESTORE_REFUSED.exception(
           "all backups are of this cluster: restore everything into a new one, or give --volume or --bucket");
@@ -162,28 +273,118 @@ final class BackupFinder {
     return newest;
   }
 
-  /** Null if there are backups, but none is suitable. Never passes over a damaged one. */
-  private @Nullable BackupSummary newest(Predicate<BackupSummary> isSuitable) {
-    BackupListing listing = repository.backups();
-    BackupSummary newest =
-        listing.getBackupsList().reversed().stream().filter(isSuitable).findFirst().orElse(null);
-    String newestId = newest == null ? "" : newest.getId();
-    for (String damaged : listing.getDamagedIdsList()) {
-      // An ID begins with its time.
-      if (damaged.substring(0, damaged.indexOf('-')).concat("~").compareTo(newestId) > 0) {
+  /** What to suggest in place of a named backup, or to use if none is named; null if none fits. */
+  private @Nullable BackupSummary substitute(
+      @Nullable BackupSummary named, Predicate<BackupSummary> isSuitable) {
+    if (named != null) {
+      return newestOf(named.getClusterId(), unlessDamaged(isSuitable))
+          .or(() -> newestFirst().filter(unlessDamaged(isSuitable)).findFirst())
+          .orElse(null);
+    }
+    BackupSummary found =
+        checked(newestOf(cluster, isSuitable).or(() -> newestOfOnlyOther(isSuitable)).orElse(null));
+    if (found != null
+        && !found.getClusterId().equals(cluster)
+        && (!cluster.isEmpty() || clusters().size() > 1)) {
+      note(
+          "backup %s is of %s %s"
+              .formatted(
+                  found.getId(),
+                  cluster.isEmpty() ? "cluster" : "another cluster,",
+                  found.getClusterId()));
+    }
+    return found;
+  }
+
+  /** Throws if several other clusters have a suitable backup. */
+  private Optional<BackupSummary> newestOfOnlyOther(Predicate<BackupSummary> isSuitable) {
+    List<BackupSummary> fitting =
+        clusters().stream()
+            .filter(other -> !other.equals(cluster))
+            .flatMap(other -> newestOf(other, isSuitable).stream())
+            .toList();
+    if (fitting.size() > 1) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              fitting.stream()
+                  .map(each -> each.getId() + " of cluster " + each.getClusterId())
+                  .collect(
+                      Collectors.joining(
+                          ", ",
+                          "backups of several clusters fit; the last of each, newest first: ",
+                          ""))),
+          "name the backup by its ID; 'trivet backup ls' lists them");
+    }
+    return fitting.stream().findFirst();
+  }
+
+  /** Checks a choice, which is null if none fits. Never passes over a damaged backup silently. */
+  private @Nullable BackupSummary checked(@Nullable BackupSummary chosen) {
+    long now = System.currentTimeMillis();
+    for (String damaged : listing.get().getDamagedIdsList()) {
+      if (chosen == null || BackupOrder.mayFollow(damaged, chosen, now)) {
         throw ErrorCode.REPOSITORY_DAMAGED.exception(
             "backup " + damaged + " may be the newest and is damaged: name the backup by its ID");
       }
+      note("backup " + damaged + " is damaged, and was not considered");
     }
-    if (listing.getBackupsCount() == 0) {
+    if (listing.get().getBackupsCount() == 0) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup");
     }
-    return newest;
+    return chosen;
+  }
+
+  private Stream<BackupSummary> newestFirst() {
+    return listing.get().getBackupsList().reversed().stream();
+  }
+
+  private Optional<BackupSummary> newestOf(String source, Predicate<BackupSummary> isSuitable) {
+    return newestFirst()
+        .filter(each -> each.getClusterId().equals(source))
+        .filter(isSuitable)
+        .findFirst();
+  }
+
+  private List<String> clusters() {
+    return newestFirst().map(BackupSummary::getClusterId).distinct().toList();
+  }
+
+  private boolean isLastOfItsCluster(BackupSummary backup) {
+    return newestOf(backup.getClusterId(), _ -> true).filter(backup::equals).isPresent();
+  }
+
+  /** Damage in a backup that is only a suggestion must not fail the command. */
+  private static Predicate<BackupSummary> unlessDamaged(Predicate<BackupSummary> test) {
+    return backup -> {
+      try {
+        return test.test(backup);
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
+          throw e;
+        }
+        return false;
+      }
+    };
+  }
+
+  private static String describe(BackupSummary suggested, BackupSummary instead) {
+    return "backup "
+        + suggested.getId()
+        + (suggested.getClusterId().equals(instead.getClusterId())
+            ? ""
+            : " of another cluster, " + suggested.getClusterId());
+  }
+
+  private void note(String text) {
+    repository.progress().note(text);
+  }
+
+  private Stream<Section> sectionsOf(BackupSummary backup) {
+    return repository.openIndex(backup).headers().stream().map(SectionIndex::getSection);
   }
 
   private boolean holds(BackupSummary backup, Target target) {
-    return repository.openIndex(backup).headers().stream()
-        .map(SectionIndex::getSection)
+    return sectionsOf(backup)
         .anyMatch(
             each -> each.getKind() == target.kind() && each.getName().equals(target.sourceName()));
   }

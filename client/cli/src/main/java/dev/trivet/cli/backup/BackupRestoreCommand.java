@@ -13,6 +13,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -123,8 +124,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
   /** Null if the restore was cancelled. */
   private @Nullable RestoreReport restore(Repository repository, RestoreTransfer.Target target) {
     try (TrivetClient client = connection.connect()) {
-      String cluster = client.cluster().status().getClusterId();
-      BackupSummary backup = new BackupFinder(repository).toRestore(id, target, cluster);
+      BackupFinder finder = new BackupFinder(repository, client.cluster().status().getClusterId());
+      BackupSummary backup = finder.toRestore(id, target);
       RestoreTransfer transfer = new RestoreTransfer(client, repository, backup, target);
       if (isCancel) {
         transfer.cancel();
@@ -133,6 +134,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
       if (backup.getLostExtents() > 0 && target.equals(RestoreTransfer.Target.EVERYTHING)) {
         repository.progress().note("warning: " + LostData.describe(backup));
       }
+      finder.warnOfEmptied(
+          backup,
+          each ->
+              target.equals(RestoreTransfer.Target.EVERYTHING)
+                  || (each.getKind() == target.kind()
+                      && each.getName().equals(target.sourceName())));
       return transfer.run(bump.count());
     } catch (TrivetException e) {
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
@@ -153,13 +160,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private RestoreReport restorePaths(Repository repository, RestoreTransfer.Target target) {
     try (PathRestore restore =
         new PathRestore(repository, target.sourceName(), files.paths(), files.existing())) {
-      BackupSummary backup = new BackupFinder(repository).withPaths(id, target, restore);
       Path directory = files.directory();
       if (directory != null) {
-        return restore.intoDirectory(backup, directory);
+        return restore.intoDirectory(
+            BackupFinder.ofOptionalCluster(repository, connection, id)
+                .withPaths(id, target, restore),
+            directory);
       }
       try (TrivetClient client = connection.connect()) {
-        return restore.intoVolume(backup, client, target.name());
+        BackupFinder finder =
+            new BackupFinder(repository, client.cluster().status().getClusterId());
+        return restore.intoVolume(finder.withPaths(id, target, restore), client, target.name());
       }
     } catch (TrivetException e) {
       String elsewhere = "restore elsewhere with --as VOLUME or --to DIR";
@@ -230,5 +241,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     output.line("restored from backup " + report.getBackupId() + ":");
     report.getSectionsList().forEach(section -> output.line("  " + Sections.describe(section)));
+    long bytes = report.getSectionsList().stream().mapToLong(Section::getSizeBytes).sum();
+    output.line(ProgressBar.size(bytes) + " of files and blobs came back");
   }
 }

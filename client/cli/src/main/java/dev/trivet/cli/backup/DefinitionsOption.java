@@ -7,7 +7,6 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.internal.definitions.Definitions;
-import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.proto.webhooks.ExportedWebhook;
 import dev.trivet.settings.OfOneCommand;
 import dev.trivet.swarm.docker.Daemon;
@@ -49,12 +48,15 @@ final class DefinitionsOption implements OfOneCommand {
   Definitions read(TrivetClient client, List<String> endpoints, Repository repository) {
     Progress progress = repository.progress();
     Definitions.Builder definitions = Definitions.newBuilder().addAllWebhooks(webhooks(client));
-    address().flatMap(url -> swarm(url, endpoints, progress)).ifPresent(definitions::setSwarm);
+    address().ifPresent(url -> addSwarm(definitions, url, endpoints, progress));
     if (!repository.isEncrypted()) {
       if (definitions.getWebhooksCount() + definitions.getSwarm().getServicesCount() > 0) {
         progress.note("the repository has no key, so it gets no stacks and no webhooks");
       }
-      return Definitions.getDefaultInstance();
+      return Definitions.newBuilder()
+          .setLacksStacks(
+              definitions.getLacksStacks() || definitions.getSwarm().getServicesCount() > 0)
+          .build();
     }
     Set<String> secrets = SwarmDefinitions.secretsOf(definitions.getSwarm().getServicesList());
     if (!secrets.isEmpty()) {
@@ -80,14 +82,19 @@ final class DefinitionsOption implements OfOneCommand {
   }
 
   /** The data is saved also when the swarm has no leader. */
-  private Optional<SavedSwarm> swarm(DaemonAddress url, List<String> endpoints, Progress progress) {
+  private void addSwarm(
+      Definitions.Builder definitions,
+      DaemonAddress url,
+      List<String> endpoints,
+      Progress progress) {
     try (Daemon manager = new Daemon(url)) {
-      return !daemon.isBlank() || SwarmDefinitions.manages(manager, endpoints)
-          ? Optional.of(SwarmDefinitions.read(manager, text -> progress.note("warning: " + text)))
-          : Optional.empty();
+      if (!daemon.isBlank() || SwarmDefinitions.manages(manager, endpoints)) {
+        definitions.setSwarm(
+            SwarmDefinitions.read(manager, text -> progress.note("warning: " + text)));
+      }
     } catch (TrivetException e) {
       progress.note("warning: the backup lacks the stacks: " + e.getMessage());
-      return Optional.empty();
+      definitions.setLacksStacks(true);
     }
   }
 }

@@ -14,21 +14,26 @@ import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupVerification;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What {@code backup create --every} does around each backup: it reports its schedule, and verifies
  * the repository when that is due.
  */
 final class ScheduledChecks {
-  private static final long RETRY_MILLIS = Duration.ofDays(1).toMillis();
+  private static final Duration RETRY = Duration.ofDays(1);
 
   private final BackupSchedule schedule;
   private final Connection connection;
   private final Output output;
 
   /** The cluster's copy outlasts a restart, and this one serves a cluster that keeps none. */
-  private BackupVerification last = BackupVerification.getDefaultInstance();
+  private @Nullable Check last;
+
+  /** A verification, and its end on this process's monotonic clock. */
+  private record Check(String error, long endedNanos) {}
 
   ScheduledChecks(BackupSchedule schedule, Connection connection, Output output) {
     this.schedule = schedule;
@@ -42,20 +47,26 @@ final class ScheduledChecks {
       if (report.isSupported()) {
         report.expect(schedule.toBuilder().setLocation(storage.location()).build());
       }
-      BackupVerification stored = report.lastVerification(storage);
-      last = stored.getEndedMillis() > last.getEndedMillis() ? stored : last;
+      ScheduleReport announced = new ScheduleReport(client);
+      BackupVerification stored = announced.lastVerification(storage);
+      if (stored.getEndedMillis() != 0) {
+        Check known =
+            new Check(stored.getError(), System.nanoTime() - announced.ageOf(stored).toNanos());
+        last = last == null || known.endedNanos() - last.endedNanos() > 0 ? known : last;
+      }
     }
   }
 
   /** A prune could then remove the last intact backup. */
   boolean hasFailedVerification() {
-    return schedule.getVerifyIntervalMillis() > 0 && !last.getError().isEmpty();
+    return schedule.getVerifyIntervalMillis() > 0 && last != null && !last.error().isEmpty();
   }
 
   void maybeVerify(Storage storage, RepositoryOptions repo) {
-    long interval = schedule.getVerifyIntervalMillis();
-    long pause = last.getError().isEmpty() ? interval : Math.min(interval, RETRY_MILLIS);
-    if (interval == 0 || System.currentTimeMillis() - last.getEndedMillis() < pause) {
+    Duration interval = Duration.ofMillis(schedule.getVerifyIntervalMillis());
+    Duration pause = hasFailedVerification() ? Collections.min(List.of(interval, RETRY)) : interval;
+    if (interval.isZero()
+        || (last != null && System.nanoTime() - last.endedNanos() < pause.toNanos())) {
       return;
     }
     String error;
@@ -77,10 +88,6 @@ final class ScheduledChecks {
     try (TrivetClient client = connection.connect()) {
       new ScheduleReport(client).verified(storage, error);
     }
-    last =
-        BackupVerification.newBuilder()
-            .setEndedMillis(System.currentTimeMillis())
-            .setError(error)
-            .build();
+    last = new Check(error, System.nanoTime());
   }
 }

@@ -4,10 +4,12 @@ import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
@@ -26,19 +28,21 @@ public final class ServiceBackups implements Backups {
   public record Stacks(String id, SavedSwarm swarm, Set<String> volumes) {}
 
   private final Repository repository;
+  private final BackupFinder finder;
 
-  public ServiceBackups(Repository repository) {
+  /** The cluster is the ID of the one to restore into. */
+  public ServiceBackups(Repository repository, String cluster) {
     this.repository = repository;
+    this.finder = new BackupFinder(repository, cluster);
   }
 
   /** The named backup, or else the newest that has these stacks or services. */
   public Stacks stacks(String id, List<String> names) {
     BackupSummary backup =
-        new BackupFinder(repository)
-            .with(
-                id,
-                names.isEmpty() ? "stacks" : "the definition of " + String.join(" and ", names),
-                each -> each.getServices() > 0 && hasAll(swarmOf(each), names));
+        finder.with(
+            id,
+            names.isEmpty() ? "stacks" : "the definition of " + String.join(" and ", names),
+            each -> each.getServices() > 0 && hasAll(swarmOf(each), names));
     return new Stacks(backup.getId(), swarmOf(backup), volumesOf(backup).keySet());
   }
 
@@ -52,7 +56,6 @@ public final class ServiceBackups implements Backups {
 
   @Override
   public String choose(String id, List<String> volumes, List<String> paths) {
-    BackupFinder finder = new BackupFinder(repository);
     if (!paths.isEmpty()) {
       try (PathRestore restore = pathRestore(volumes.getFirst(), paths)) {
         return finder.withPaths(id, target(volumes.getFirst(), ""), restore).getId();
@@ -74,21 +77,31 @@ public final class ServiceBackups implements Backups {
                     "name a complete one from 'trivet backup ls', or restore single files with --path");
               }
             });
+    finder.warnOfEmptied(
+        backup, each -> each.getKind() == Section.Kind.VOLUME && volumes.contains(each.getName()));
     return backup.getId();
   }
 
   @Override
   public void restoreVolume(TrivetClient client, String id, String volume, String newName) {
-    var _ =
+    RestoreReport report =
         new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName))
             .run();
+    repository
+        .progress()
+        .note(
+            "restored %s of %s"
+                .formatted(ProgressBar.size(report.getSections(0).getSizeBytes()), volume));
   }
 
   @Override
   public void restorePaths(TrivetClient client, String id, String volume, List<String> paths) {
     try (PathRestore restore = pathRestore(volume, paths)) {
-      restore
-          .intoVolume(repository.summary(id), client, volume)
+      RestoreReport report = restore.intoVolume(repository.summary(id), client, volume);
+      repository
+          .progress()
+          .note("restored %d files of %s".formatted(report.getRestoredFiles(), volume));
+      report
           .getLostNamesList()
           .forEach(name -> repository.progress().note("warning: the backup lacks " + name));
     }

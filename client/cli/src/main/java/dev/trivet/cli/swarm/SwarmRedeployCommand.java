@@ -50,7 +50,7 @@ final class SwarmRedeployCommand implements Callable<Integer> {
         ClusterConnection cluster = ClusterConnection.loggedIn(session.internal())) {
       SwarmSession internal = session.internal();
       ServiceBackups.Stacks stacks =
-          repository.use(internal, output, backups -> backups.stacks(backup, names));
+          repository.use(internal, cluster, output, backups -> backups.stacks(backup, names));
       internal.progress().say("use the backup " + stacks.id());
       Set<String> unrestored = new HashSet<>(stacks.volumes());
       cluster.client().volumes().list().forEach(volume -> unrestored.remove(volume.getName()));

@@ -8,6 +8,7 @@ import dev.trivet.cli.internal.backup.TerminalProgress;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.ScheduledRepository;
 import java.io.IOException;
@@ -28,12 +29,18 @@ final class SwarmRepository {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
-  <T> T use(SwarmSession session, Output output, Function<ServiceBackups, T> work) {
+  <T> T use(
+      SwarmSession session,
+      ClusterConnection cluster,
+      Output output,
+      Function<ServiceBackups, T> work) {
     try (TerminalProgress progress = new TerminalProgress(output)) {
       Opened opened = repo.isGiven() ? open(progress) : openScheduled(session, progress);
       try (Storage storage = opened.storage()) {
         session.progress().say("read the repository " + storage.location());
-        return work.apply(new ServiceBackups(Repository.open(storage, opened.options())));
+        return work.apply(
+            new ServiceBackups(
+                Repository.open(storage, opened.options()), cluster.status().getClusterId()));
       }
     }
   }

@@ -68,6 +68,7 @@ final class SwarmRestoreCommand implements Callable<Integer> {
               ? restore(internal, cluster, localSource())
               : repository.use(
                   internal,
+                  cluster,
                   output,
                   backups ->
                       restore(

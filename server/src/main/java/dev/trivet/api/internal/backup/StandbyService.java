@@ -73,6 +73,10 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
           if (request.getChunk().getSection().getKind() == Section.Kind.CLUSTER) {
             step.getChunkBuilder().setRows(accessKeys.restored(request.getChunk().getRows()));
           }
+          if (request.hasReport()) {
+            // The verdict compares it with a wall clock.
+            step.getReportBuilder().setReportedMillis(clock.millis());
+          }
           return propose(step);
         });
   }

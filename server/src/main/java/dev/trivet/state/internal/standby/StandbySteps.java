@@ -11,6 +11,7 @@ import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.proto.standby.internal.ChunkList;
 import dev.trivet.proto.standby.internal.ChunkRecord;
 import dev.trivet.proto.standby.internal.FollowedBackup;
+import dev.trivet.proto.standby.internal.FollowerReport;
 import dev.trivet.proto.standby.internal.Promotion;
 import dev.trivet.proto.standby.internal.SealUpdate;
 import dev.trivet.proto.standby.internal.StagedChunk;
@@ -80,14 +81,20 @@ public final class StandbySteps {
       case LIST -> whileReceiving(step, () -> list(step.getList()));
       case CHUNK -> whileReceiving(step, () -> receive(step.getChunk()));
       case SEAL -> whileReceiving(step, () -> seal(step.getSeal()));
-      case REPORT ->
-          status.setFollower(step.getReport().toBuilder().setReportedMillis(context.timeMillis()));
+      case REPORT -> report(step.getReport());
       case PROMOTE -> promote(step.getPromote());
       case KIND_NOT_SET ->
           throw ErrorCode.INVALID_ARGUMENT.exception("the standby's step is empty");
     }
     StandbyState.write(rows, record);
     return result.setStatus(status).build();
+  }
+
+  private void report(FollowerReport report) {
+    boolean isDated =
+        report.getReportedMillis() != 0 && FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_6;
+    status.setFollower(
+        isDated ? report : report.toBuilder().setReportedMillis(context.timeMillis()).build());
   }
 
   private void begin(FollowedBackup backup) {
@@ -161,7 +168,7 @@ public final class StandbySteps {
               + ", not "
               + head.getClusterId());
     }
-    if (head.getTakenMillis() < status.getTakenMillis()
+    if (precedesHeld(backup)
         || backup.getEnd().getRevision() < context.get(Counter.REVISION)
         || backup.getEnd().getCompactedRevision() < context.get(Counter.COMPACTED_REVISION)) {
       throw refused(
@@ -175,6 +182,15 @@ public final class StandbySteps {
       throw refused(
           "the backed-up cluster has authentication on; enable it on this one too, or everyone could read the data here");
     }
+  }
+
+  /** Dates decide only if a backup lacks its place in the log, and the held one is plausible. */
+  private boolean precedesHeld(FollowedBackup backup) {
+    if (backup.getLogIndex() != 0 && status.getLogIndex() != 0) {
+      return backup.getLogIndex() < status.getLogIndex();
+    }
+    return backup.getHead().getKeys().getTakenMillis() < status.getTakenMillis()
+        && (backup.getLogIndex() == 0 || status.getTakenMillis() <= context.timeMillis());
   }
 
   /** A step of an update that is sealed already is a retry, and changes nothing. */

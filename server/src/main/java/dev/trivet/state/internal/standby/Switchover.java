@@ -46,6 +46,7 @@ final class Switchover {
         .clearPendingBackupId()
         .setBackupId(backup.getId())
         .setTakenMillis(backup.getHead().getKeys().getTakenMillis())
+        .setLogIndex(backup.getLogIndex())
         .setAppliedMillis(context.timeMillis());
   }
 

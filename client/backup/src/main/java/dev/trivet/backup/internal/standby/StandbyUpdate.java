@@ -38,6 +38,7 @@ import java.util.Set;
  */
 public final class StandbyUpdate {
   private static final int IDS_PER_CALL = 1024;
+  private static final int LOG_INDEX_LEVEL = 9;
   private static final Set<Phase> BUSY =
       Set.of(Phase.DISCARDING, Phase.COMPARING, Phase.MERGING, Phase.RELEASING);
 
@@ -93,6 +94,9 @@ public final class StandbyUpdate {
   private StandbyStatus begin() {
     FollowedBackup.Builder wanted =
         FollowedBackup.newBuilder().setId(backup.getId()).setHead(index.head()).setEnd(index.end());
+    if (BackupCalls.retrying(client.cluster()::status).getFeatureLevel() >= LOG_INDEX_LEVEL) {
+      wanted.setLogIndex(backup.getLogIndex());
+    }
     while (true) {
       StandbyStatus status = standby.send(StandbyStep.newBuilder().setBegin(wanted)).getStatus();
       if (!BUSY.contains(status.getPhase())) {

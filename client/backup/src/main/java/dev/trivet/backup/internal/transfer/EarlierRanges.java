@@ -22,9 +22,6 @@ public final class EarlierRanges {
   /** Their ids must fit into a request. */
   private static final int MAX_RANGES = 32_768;
 
-  /** This many of the newest backups are searched for one of the cluster. */
-  private static final int MAX_SUMMARIES = 16;
-
   private final ChangeMark mark;
 
   /** By a range's id. */
@@ -47,11 +44,15 @@ public final class EarlierRanges {
     }
   }
 
-  /** Has none if there is no such backup, or if it cannot be read. Needs the repository's lock. */
-  public static EarlierRanges of(Repository repository, String clusterId) {
+  /**
+   * Has none if there is no such backup, or if it cannot be read. Needs the repository's lock.
+   *
+   * @param backups oldest first
+   */
+  public static EarlierRanges of(
+      Repository repository, List<BackupSummary> backups, String clusterId) {
     try {
-      for (String id : repository.backupIds().reversed().stream().limit(MAX_SUMMARIES).toList()) {
-        BackupSummary backup = repository.summary(id);
+      for (BackupSummary backup : backups.reversed()) {
         if (backup.getClusterId().equals(clusterId)) {
           return new EarlierRanges(repository.openIndex(backup).headers());
         }

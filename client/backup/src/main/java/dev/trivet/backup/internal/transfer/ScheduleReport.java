@@ -10,6 +10,7 @@ import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.backup.VerifyReport;
+import java.time.Duration;
 import java.util.List;
 
 /** Tells a cluster how often to expect backups, and how their verification ended. */
@@ -35,6 +36,12 @@ public final class ScheduleReport {
     return last.getLocation().equals(storage.location())
         ? last
         : BackupVerification.getDefaultInstance();
+  }
+
+  /** How long before the schedule's last report this was. Both are times of the log. */
+  public Duration ageOf(BackupVerification verification) {
+    long reportedMillis = status.getBackup().getSchedule().getReportedMillis();
+    return Duration.ofMillis(Math.max(0, reportedMillis - verification.getEndedMillis()));
   }
 
   /** Throws UPGRADE_NOT_FINALIZED unless it is supported. */

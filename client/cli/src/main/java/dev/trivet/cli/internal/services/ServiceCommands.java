@@ -12,7 +12,6 @@ import dev.trivet.cli.internal.standby.FollowedBackups;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.proto.standby.internal.FollowerReport;
-import dev.trivet.proto.standby.internal.StandbyStatus;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,9 +56,7 @@ public record ServiceCommands(RepositoryOptions repo, S3KeyOptions accessKey, Ou
         TerminalProgress progress = new TerminalProgress(output)) {
       var _ =
           FollowedBackups.find(
-              Repository.open(storage, repo.options(progress)),
-              follow.source(),
-              StandbyStatus.getDefaultInstance());
+              Repository.open(storage, repo.options(progress)).backups(), follow.source());
     }
     return command;
   }

@@ -1,10 +1,9 @@
 package dev.trivet.cli.internal.standby;
 
-import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.internal.BackupOrder;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.proto.standby.internal.StandbyStatus;
 import java.util.List;
 
 /**
@@ -18,20 +17,7 @@ public record FollowedBackups(BackupSummary newest, String problem) {
    *
    * @param source a cluster's id; empty for the repository's only cluster
    */
-  public static FollowedBackups find(Repository repository, String source, StandbyStatus standby) {
-    String held = standby.getBackupId();
-    List<String> ids = repository.backupIds();
-    // Ids sort by their second, so the usual check reads only one summary.
-    if (ids.contains(held)
-        && source.equals(standby.getSourceClusterId())
-        && ids.stream()
-            .allMatch(id -> id.equals(held) || secondOf(id).compareTo(secondOf(held)) < 0)) {
-      return new FollowedBackups(repository.summary(held), "");
-    }
-    return in(repository.backups(), source);
-  }
-
-  private static FollowedBackups in(BackupListing listing, String source) {
+  public static FollowedBackups find(BackupListing listing, String source) {
     List<String> clusters =
         listing.getBackupsList().stream().map(BackupSummary::getClusterId).distinct().toList();
     if (source.isEmpty() && clusters.size() > 1) {
@@ -59,13 +45,9 @@ public record FollowedBackups(BackupSummary newest, String problem) {
     return new FollowedBackups(
         newest,
         listing.getDamagedIdsList().stream()
-            .filter(id -> secondOf(id).compareTo(secondOf(newest.getId())) >= 0)
+            .filter(id -> BackupOrder.mayFollow(id, newest, System.currentTimeMillis()))
             .map(id -> "the newer backup " + id + " is damaged")
             .findFirst()
             .orElse(""));
-  }
-
-  private static String secondOf(String id) {
-    return id.substring(0, id.indexOf('-'));
   }
 }

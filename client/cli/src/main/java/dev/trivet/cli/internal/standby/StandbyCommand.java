@@ -7,6 +7,7 @@ import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.standby.internal.FollowerReport;
 import dev.trivet.proto.standby.internal.Promotion;
@@ -108,7 +109,9 @@ public final class StandbyCommand {
       return lines;
     }
     lines.add("read-only standby of cluster " + status.getSourceClusterId() + ", holding " + held);
-    if (!status.getBackupId().isEmpty()) {
+    if (BackupTimes.isInFuture(status.getTakenMillis(), System.currentTimeMillis())) {
+      lines.add("lag: not known, because that backup is dated in the future");
+    } else if (!status.getBackupId().isEmpty()) {
       Duration lag = Duration.ofMillis(status.getLagMillis());
       lines.add(
           "lag: %dh %dm %ds (applied at %s)"

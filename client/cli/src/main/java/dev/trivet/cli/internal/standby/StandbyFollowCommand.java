@@ -16,6 +16,8 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.PlainMessages;
+import dev.trivet.proto.backup.BackupListing;
+import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.standby.internal.FollowerReport;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.proto.standby.internal.StandbyStatus.Phase;
@@ -50,7 +52,10 @@ final class StandbyFollowCommand implements Callable<Integer> {
   @Option(names = "--once", description = "Apply the newest backup, and exit.")
   private boolean isOnce;
 
-  @GuardedBy("this") private final FollowerReport.Builder report = FollowerReport.newBuilder();
+  @GuardedBy("this")
+  private final FollowerReport.Builder report = FollowerReport.newBuilder();
+
+  private BackupListing listing = BackupListing.getDefaultInstance();
 
   /** As last seen. */
   private volatile Phase phase = Phase.NONE;
@@ -123,9 +128,8 @@ final class StandbyFollowCommand implements Callable<Integer> {
       Repository repository = Repository.open(storage, repo.options(progress));
       backups =
           FollowedBackups.find(
-              repository,
-              follow.source().isEmpty() ? status.getSourceClusterId() : follow.source(),
-              status);
+              list(repository),
+              follow.source().isEmpty() ? status.getSourceClusterId() : follow.source());
       if (status.getPhase() != Phase.IDLE
           || !backups.newest().getId().equals(status.getBackupId())) {
         result = new StandbyUpdate(client, repository, backups.newest()).run();
@@ -138,6 +142,16 @@ final class StandbyFollowCommand implements Callable<Integer> {
       throw ErrorCode.REPOSITORY_DAMAGED.exception(
           backups.problem() + ", so the standby stays at " + result.getBackupId());
     }
+  }
+
+  /** Summaries never change, so the usual check reads none. */
+  private BackupListing list(Repository repository) {
+    List<String> ids = repository.backupIds();
+    if (!ids.equals(listing.getBackupsList().stream().map(BackupSummary::getId).sorted().toList())
+        || listing.getDamagedIdsCount() > 0) {
+      listing = repository.backups(ids);
+    }
+    return listing;
   }
 
   private void print(UpdateReport result) {

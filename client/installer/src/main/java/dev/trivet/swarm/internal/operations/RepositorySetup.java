@@ -133,7 +133,7 @@ public final class RepositorySetup {
     if (tasks.stream().noneMatch(Task::isRunning)) {
       return List.of("its task is " + (tasks.isEmpty() ? "new" : tasks.getLast().describe()));
     }
-    return reportedMillis(now) > reportedMillis(before)
+    return reportedMillis(now) != reportedMillis(before)
         ? List.of()
         : List.of(
             "it has not reported to the cluster; see 'docker service logs "
