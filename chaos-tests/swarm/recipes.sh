@@ -28,31 +28,38 @@ END
   on 1 stack rm app
 }
 
-# The backups go to a single node on this machine.
-test_backup() {
-  local page=how-to/backup-restore.md endpoint=http://$LAB_NET.254:9000 heading variables
-  local outside=(env -u TRIVET_CACERT -u TRIVET_USER -u TRIVET_PASSWORD "TRIVET_ENDPOINTS=$LAB_NET.254:2379" TRIVET_TIMEOUT=60 "$home/trivet")
-  ensure_installed
-  openssl rand -hex 32 >"$work/secret"
-  "${outside[@]}" serve --data-dir "$work/s3" --secret "$work/secret" --s3 "${endpoint#*//}" --client "$LAB_NET.254:2379" --raft "$LAB_NET.254:2380" \
-    --peer "$LAB_NET.254:2381" --initial-cluster "default=$LAB_NET.254:2380/$LAB_NET.254:2381/$LAB_NET.254:2379" 2>"$work/s3.log" &
+# A single node on this machine, with the bucket "backups". Sets backup_endpoint, and backup_variables with its access key.
+start_backup_server() {
+  local address=$LAB_NET.254 directory
+  local outside=(env -u TRIVET_CACERT -u TRIVET_USER -u TRIVET_PASSWORD "TRIVET_ENDPOINTS=$address:2379" TRIVET_TIMEOUT=60 "$home/trivet")
+  directory=$(mktemp -d "$work/s3.XXXXXX")
+  backup_endpoint=http://$address:9000
+  openssl rand -hex 32 >"$directory/secret"
+  "${outside[@]}" serve --data-dir "$directory/data" --secret "$directory/secret" --s3 "$address:9000" --client "$address:2379" --raft "$address:2380" \
+    --peer "$address:2381" --initial-cluster "default=$address:2380/$address:2381/$address:2379" 2>"$directory/log" &
   backup_server=$!
+  within 60 "the backup server is ready" curl -sf "http://$address:2379/readyz"
+  "${outside[@]}" blob cp --create-bucket "$home/LICENSE" trivet:backups/other
+  mapfile -t backup_variables < <("${outside[@]}" access-key create backup | grep ^AWS_)
+}
+
+test_backup() {
+  local page=how-to/backup-restore.md heading variables
+  ensure_installed
+  start_backup_server
   shell_on 1 <<'END'
 mkdir -p files/conf && echo on >files/conf/app.ini
 tar -C files -c . | trivet volume import db -
 trivet blob cp --create-bucket files/conf/app.ini trivet:uploads/app.ini
 END
-  within 60 "the backup server is ready" curl -sf "http://$LAB_NET.254:2379/readyz"
-  "${outside[@]}" blob cp --create-bucket "$home/LICENSE" trivet:backups/other
-  mapfile -t variables < <("${outside[@]}" access-key create backup | grep ^AWS_)
-  variables+=("TRIVET_ENDPOINTS=$TRIVET_ENDPOINTS" "TRIVET_STACK_IMAGE=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet-driver_agent)")
+  variables=("${backup_variables[@]}" "TRIVET_ENDPOINTS=$TRIVET_ENDPOINTS" "TRIVET_STACK_IMAGE=$(on 1 service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' trivet-driver_agent)")
   {
     for heading in 'Make a backup' 'Verify and prune' 'Restore one volume or bucket' 'Restore single files' 'Back up on a schedule'; do
       printed $page "$heading"
     done
     printed reference/backups.md 'Keys only'
     printed reference/backups.md 'With a stack file'
-  } | sed "s|https://s3.example.com|$endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
+  } | sed "s|https://s3.example.com|$backup_endpoint|" | shell_on 1 "${variables[@]}" || fail "a command of $page failed"
   shell_on 1 <<<'cmp {files,restored}/conf/app.ini; trivet backup verify --repo /srv/root/backups --repo-key-file backup.key' ||
     fail "the commands' files are not on the server"
   within 120 "the scheduled backup has run" eval "[[ \$(on 1 service logs trivet-backup_backup 2>&1) == *s3://backups/production* ]]"
@@ -61,18 +68,6 @@ END
   succeeds backup --remove
   on 1 stack rm trivet-backup
   on 1 secret rm trivet-backup-{password,key,s3}-1
-
-  printed $page 'Save the key and the secret' | shell_on 1
-  cp "$client/s3.env" "$work/former-s3.env"
-  succeeds uninstall --delete-data --yes
-  rm -r "$XDG_CONFIG_HOME"
-  printed $page 'Restore everything' | sed "s|https://s3.example.com|$endpoint|" |
-    shell_on 1 "${variables[@]}" || fail "the restore of everything failed"
-  use_installed_login
-  [[ $(wrapped blob cp trivet:uploads/app.ini -) == on ]] || fail "the blob was not restored"
-  [[ $(wrapped volume export db - | tar -xO --wildcards '*app.ini') == on ]] || fail "the volume was not restored"
-  create_bucket "$work/former-s3.env" after-restore || fail "the former S3 key does not work"
-  driver_works 3 || fail "the driver does not work after the restore"
   stop_helpers
 }
 

@@ -35,6 +35,7 @@ final class VersionLiteralsTest {
     "deploy/helm/Chart.yaml,^appVersion: \"(.*)\"",
     "deploy/host/trivet,^version=(\\S*)",
     "docs/quickstart.md," + IMAGE_TAG,
+    "docs/how-to/rebuild.md," + IMAGE_TAG,
     "docs/how-to/java-client.md,<version>(.*)</version>",
     "docs/how-to/upgrade.md,^## Versions\\s+This manual describes (\\S*)\\."
   })

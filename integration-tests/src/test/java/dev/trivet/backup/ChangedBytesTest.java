@@ -166,9 +166,12 @@ final class ChangedBytesTest {
 
   private List<RangeStep.Kind> rangeSteps(BackupNode node) {
     var _ = backUp(node);
+    Repository repository =
+        Repository.open(new DirectoryStorage(directory.resolve("repo")), options);
     EarlierRanges earlier =
         EarlierRanges.of(
-            Repository.open(new DirectoryStorage(directory.resolve("repo")), options),
+            repository,
+            repository.backups().getBackupsList(),
             node.client.cluster().status().getClusterId());
     List<BackupPart> parts = new ArrayList<>();
     new BackupCalls(node.client).readRows(false, List.of(), earlier, parts::add);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.internal.BackupTimes;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.node.SpaceLimits;
@@ -170,18 +171,20 @@ final class ConsoleVerdictIT {
   @Test
   @Order(4)
   void anOldOrFailedBackupIsAWarning() throws Exception {
+    String last = history().getFirst().getId();
+    Instant taken = Instant.now().minus(Duration.ofHours(80));
     BackupRecord.Builder old =
         BackupRecord.newBuilder()
-            .setId("20200101T000000Z-00000001")
+            .setId(BackupTimes.IN_ID.format(taken) + "-00000001")
             .setLocation("s3://elsewhere/")
-            .setTakenMillis(Instant.now().minus(Duration.ofHours(80)).toEpochMilli());
+            .setTakenMillis(taken.toEpochMilli());
     var _ =
         BackupsGrpc.newBlockingStub(root.channel())
             .updateRun(
                 RunUpdate.newBuilder()
                     .setHistory(HistoryUpdate.newBuilder().setAdded(old))
                     .build());
-    succeeded(cluster.run("backup", "prune", history().getFirst().getId(), "--repo=" + repository));
+    succeeded(cluster.run("backup", "prune", last, "--repo=" + repository));
     everybodySays("warning", "The last complete backup is 3 days old, but");
 
     Path file = Files.writeString(directory.resolve("no-directory"), "");

@@ -1,9 +1,12 @@
 package dev.trivet.swarm;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.internal.ClientConfiguration;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.Credentials;
@@ -113,6 +116,7 @@ public final class Installation {
   private final Request request;
   private final Stacks stacks;
   private final int wantedS3Port;
+  private final RecoveryFile predecessor;
 
   public Installation(Session session, StackFiles files, Request request) {
     this(session, files, request, 0);
@@ -121,6 +125,14 @@ public final class Installation {
   /** With a port for S3, which is 0 for the default. */
   @Internal
   public Installation(Session session, StackFiles files, Request request, int s3Port) {
+    this(session, files, request, s3Port, RecoveryFile.getDefaultInstance());
+  }
+
+  /** A new cluster gets the secret and the CA of the file, as far as it has them. */
+  @Internal
+  public Installation(
+      Session session, StackFiles files, Request request, int s3Port, RecoveryFile predecessor) {
+    this.predecessor = predecessor;
     this.wantedS3Port = s3Port;
     this.session = session.internal();
     this.progress = this.session.progress();
@@ -205,7 +217,14 @@ public final class Installation {
     if (!before.nodes().isEmpty()) {
       return;
     }
-    secrets.ensure(Secrets.CLUSTER, existing, "the nodes' shared secret", Secrets::randomText);
+    secrets.ensureBytes(
+        Secrets.CLUSTER,
+        existing,
+        "the nodes' shared secret",
+        () ->
+            predecessor.getClusterSecret().isEmpty()
+                ? Secrets.randomText().getBytes(UTF_8)
+                : predecessor.getClusterSecret().toByteArray());
     if (!isSecure) {
       return;
     }
@@ -218,8 +237,11 @@ public final class Installation {
     secrets.ensure(
         Secrets.CA_KEY,
         existing,
-        "a new CA",
+        predecessor.getCa().isEmpty() ? "a new CA" : "the former CA",
         () -> {
+          if (!predecessor.getCa().isEmpty()) {
+            return predecessor.getCa();
+          }
           CertificateAuthority.Issued ca = CertificateAuthority.create(Instant.now());
           return ca.certificate() + ca.key();
         });

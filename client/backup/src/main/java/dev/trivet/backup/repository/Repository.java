@@ -64,8 +64,7 @@ public final class Repository {
   private volatile byte format;
 
   /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
-  @GuardedBy("this")
-  private @Nullable Catalog lastCatalog;
+  @GuardedBy("this") private @Nullable Catalog lastCatalog;
 
   private Repository(Storage storage, Envelope envelope, Options options, byte format) {
     this.format = format;

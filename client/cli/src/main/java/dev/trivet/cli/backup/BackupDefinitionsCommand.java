@@ -6,19 +6,14 @@ import dev.trivet.cli.internal.backup.RepositoryOptions;
 import dev.trivet.cli.internal.backup.TerminalProgress;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.internal.definitions.Definitions;
 import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.webhooks.ExportedWebhook;
-import dev.trivet.proto.webhooks.Webhook;
 import dev.trivet.swarm.internal.restore.SwarmDefinitions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -104,35 +99,16 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
   }
 
   private void restore(List<ExportedWebhook> webhooks) {
-    List<String> failures = new ArrayList<>();
     try (TrivetClient client = connection.connect()) {
-      List<String> existing =
-          client.webhooks().list().getWebhooksList().stream()
-              .filter(webhook -> !webhook.getOrigin().isEmpty())
-              .map(Webhook::getName)
-              .toList();
-      for (ExportedWebhook webhook : webhooks) {
-        String name = webhook.getName();
-        if (existing.contains(name)) {
-          output.hint("the webhook " + name + " exists, and stays as it is");
-          continue;
-        }
-        try {
-          Webhook set = client.webhooks().setExported(webhook);
-          output.show(() -> set, () -> List.of(name), () -> output.line("set webhook " + name));
-        } catch (TrivetException e) {
-          if (e.code() != ErrorCode.CHECK_FAILED && e.code() != ErrorCode.INVALID_ARGUMENT) {
-            throw e;
-          }
-          failures.add(
-              "%s (%s): %s".formatted(name, webhook.getConfig().getOrigin(), e.getMessage()));
-        }
-      }
-    }
-    if (!failures.isEmpty()) {
-      throw new CommandFailure(
-          ErrorCode.CHECK_FAILED.exception("cannot restore " + String.join("; ", failures)),
-          "set them with 'trivet webhook set'");
+      SavedWebhooks.restore(
+          client,
+          webhooks,
+          output::hint,
+          set ->
+              output.show(
+                  () -> set,
+                  () -> List.of(set.getName()),
+                  () -> output.line("set webhook " + set.getName())));
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.backup.LostData;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
 import dev.trivet.backup.repository.Repository;
@@ -15,17 +16,25 @@ import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.internal.restore.Backups;
 import dev.trivet.swarm.internal.restore.Redeployment;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** A repository, for {@code trivet swarm restore} and {@code trivet swarm redeploy}. */
+/** A repository, for {@code trivet swarm restore}, {@code redeploy} and {@code rebuild}. */
 @Internal
 public final class ServiceBackups implements Backups {
   /** The services of a backup, and the names of its volumes. */
   @Internal
-  public record Stacks(String id, SavedSwarm swarm, Set<String> volumes) {}
+  public record Stacks(String id, SavedSwarm swarm, Set<String> volumes) {
+    /** Those of its volumes that the cluster lacks. */
+    public Set<String> unrestoredIn(TrivetClient client) {
+      Set<String> unrestored = new HashSet<>(volumes);
+      client.volumes().list().forEach(volume -> unrestored.remove(volume.getName()));
+      return unrestored;
+    }
+  }
 
   private final Repository repository;
   private final BackupFinder finder;
@@ -44,6 +53,57 @@ public final class ServiceBackups implements Backups {
             names.isEmpty() ? "stacks" : "the definition of " + String.join(" and ", names),
             each -> each.getServices() > 0 && hasAll(swarmOf(each), names));
     return new Stacks(backup.getId(), swarmOf(backup), volumesOf(backup).keySet());
+  }
+
+  /** The full ID of the backup for a restore of everything. */
+  public String chooseForNewCluster(String id) {
+    return finder.toRestore(id, RestoreTransfer.Target.EVERYTHING).getId();
+  }
+
+  /** Restores everything, and lists what is lost. */
+  public RestoreReport restoreEverything(TrivetClient client, String id, long revisionBump) {
+    BackupSummary backup = repository.summary(id);
+    finder.warnOfEmptied(backup, _ -> true);
+    RestoreReport report =
+        new RestoreTransfer(client, repository, backup, RestoreTransfer.Target.EVERYTHING)
+            .run(revisionBump);
+    LostData.lines(report.getLostNamesList(), report.getLostTotal())
+        .forEach(repository.progress()::note);
+    return report;
+  }
+
+  /**
+   * The stacks of a backup or, if it has not read the swarm, of the last one before it with any.
+   */
+  public Stacks stacksAsOf(String id) {
+    BackupSummary backup = repository.summary(id);
+    if (!repository.openIndex(backup).definitions().hasSwarm()) {
+      backup =
+          finder
+              .earlierThan(backup)
+              .filter(each -> each.getServices() > 0)
+              .findFirst()
+              .orElse(backup);
+      repository
+          .progress()
+          .note(
+              "warning: backup %s lacks the stacks; %s"
+                  .formatted(
+                      id,
+                      backup.getId().equals(id)
+                          ? "deploy them from their files"
+                          : "using those of " + backup.getId()));
+    }
+    return new Stacks(backup.getId(), swarmOf(backup), volumesOf(backup).keySet());
+  }
+
+  /** Sets those of a backup's webhooks that the cluster lacks. */
+  public void restoreWebhooks(TrivetClient client, String id) {
+    SavedWebhooks.restore(
+        client,
+        repository.openIndex(repository.summary(id)).definitions().getWebhooksList(),
+        repository.progress()::note,
+        set -> repository.progress().note("set webhook " + set.getName()));
   }
 
   private static boolean hasAll(SavedSwarm swarm, List<String> names) {

@@ -8,14 +8,21 @@ import dev.trivet.cli.internal.standby.FollowOptions;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.ContainerFiles;
+import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.internal.RepositoryServices;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
+import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.RepositorySetup;
+import dev.trivet.swarm.internal.restore.RecoverySecrets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,20 +48,39 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
 
   abstract ServiceCommand command(ServiceCommands factory);
 
+  /** Whether the service is to stay as it is. */
+  boolean keepsService() {
+    return false;
+  }
+
+  /** Returns the file that the user must keep elsewhere; null if there is none. */
+  @Nullable Path writeRecoveryFile(SwarmSession session) {
+    return null;
+  }
+
   @Override
   public Integer call() {
+    if (removes && keepsService()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give --remove or --recovery-file-only, not both");
+    }
+    Path file;
     try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
       RepositorySetup setup = new RepositorySetup(session.internal(), kind);
       if (removes) {
         setup.remove();
-      } else {
+      } else if (!keepsService()) {
         ServiceCommand command = command(new ServiceCommands(repo, accessKey, output));
         setup.start(command.arguments(), command.files());
       }
+      file = removes ? null : writeRecoveryFile(session.internal());
     }
     String name = kind.serviceName();
+    Json json = Json.object().put("service", name).put("running", !removes);
+    if (file != null) {
+      json.put("recovery_file", file.toString());
+    }
     output.show(
-        () -> SwarmOptions.message(Json.object().put("service", name).put("running", !removes)),
+        () -> SwarmOptions.message(json),
         () -> List.of(name),
         () ->
             output.line(
@@ -63,6 +89,15 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
                     + (removes
                         ? " is removed"
                         : " runs; 'trivet cluster status' shows its results")));
+    if (file != null) {
+      output.hint(
+          "Copy %s to a safe place away from these servers. It has all keys that 'trivet swarm rebuild' needs after their loss."
+              .formatted(file));
+      if (ContainerFiles.isEphemeral(file)) {
+        output.hint(
+            "warning: that file is removed with this container; mount its directory, and run the command with --recovery-file-only");
+      }
+    }
     return 0;
   }
 
@@ -72,6 +107,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       footer = {
         "",
         "The first backup starts at once. To change the schedule, run it again with all options.",
+        "It writes trivet-recovery.json to the client directory: keep a copy of that elsewhere.",
         "Example: trivet swarm backup --every 1h --keep-hourly 24 --keep-daily 7"
       })
   static final class Backup extends RepositoryServiceCommand {
@@ -95,8 +131,31 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     @Option(names = "--no-stacks", description = "Save no stacks, and mount no Docker socket.")
     private boolean omitsStacks;
 
+    @Option(
+        names = "--recovery-file-only",
+        description = "Only write the recovery file again, as after a new swarm secret.")
+    private boolean onlyWritesFile;
+
     Backup() {
       super(Kind.BACKUP);
+    }
+
+    @Override
+    boolean keepsService() {
+      return onlyWritesFile;
+    }
+
+    @Override
+    Path writeRecoveryFile(SwarmSession session) {
+      RecoveryFile.Builder content = new RecoverySecrets(session).collect();
+      if (!content.containsBackupFiles("repo-key-file")) {
+        session
+            .progress()
+            .say("warning: without --repo-key-file, backups lack stacks and webhooks");
+      }
+      Path file = session.options().clientDirectory().toAbsolutePath().resolve(RecoveryFiles.NAME);
+      RecoveryFiles.write(file, content, session.progress()::say);
+      return file;
     }
 
     @Override

@@ -17,6 +17,7 @@ import picocli.CommandLine.Command;
       RepositoryServiceCommand.Backup.class,
       SwarmRestoreCommand.class,
       SwarmRedeployCommand.class,
+      SwarmRebuildCommand.class,
       RepositoryServiceCommand.Standby.class,
       SwarmMaintenanceCommand.class,
       SwarmMoveDataCommand.class,

@@ -2,13 +2,10 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.ByteSize;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.swarm.Installation;
 import dev.trivet.swarm.Session;
 import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.DataDirectory;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.stack.StackFiles;
 import java.nio.file.Path;
@@ -31,8 +28,6 @@ import picocli.CommandLine.Parameters;
       "Example: trivet swarm install 10.0.0.1 10.0.0.2 10.0.0.3"
     })
 final class SwarmInstallCommand implements Callable<Integer> {
-  private static final long MIN_NODE_MEMORY_BYTES = 512L << 20;
-
   @Parameters(
       paramLabel = "SERVER",
       arity = "0..*",
@@ -41,42 +36,7 @@ final class SwarmInstallCommand implements Callable<Integer> {
               + " that are in no swarm are added (default: the swarm's servers, managers first).")
   private List<String> servers = List.of();
 
-  @Option(names = "--image", paramLabel = "IMAGE", description = SwarmUpgradeCommand.IMAGE)
-  private String image = "";
-
-  @Option(names = "--insecure", description = "Deploy without TLS and authentication.")
-  private boolean isInsecure;
-
-  @Option(
-      names = "--firewall",
-      description =
-          "First close each server's public interfaces to all new connections but ssh, also those"
-              + " to its other services. The rules survive a reboot, and servers that are added later get them too.")
-  private boolean wantsFirewall;
-
-  @Option(
-      names = "--data-dir",
-      paramLabel = "DIR",
-      description = "The mount point of each server's data disk.")
-  private @Nullable String dataDisk;
-
-  @Option(
-      names = "--cert-name",
-      paramLabel = "NAME",
-      description = "Another DNS name or address for the nodes' certificate.")
-  private List<String> certificateNames = List.of();
-
-  @Option(
-      names = "--node-memory",
-      paramLabel = "BYTES",
-      description = "Each node's memory limit, at least 512m (default: that of stack.yml).")
-  private String nodeMemory = "";
-
-  @Option(
-      names = "--s3-port",
-      paramLabel = "PORT",
-      description = "Each server's port for S3 (default: 9000).")
-  private int s3Port;
+  @Mixin private final InstallOptions install = new InstallOptions();
 
   @Option(
       names = "--stack-dir",
@@ -96,26 +56,12 @@ final class SwarmInstallCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    long memory = nodeMemory.isBlank() ? 0 : ByteSize.parse(nodeMemory);
-    if (!nodeMemory.isBlank() && memory < MIN_NODE_MEMORY_BYTES) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--node-memory is " + nodeMemory + "; it must be at least 512m");
-    }
     if (stackDirectory != null) {
       ContainerFiles.requirePersistent(stackDirectory);
     }
-    Installation.Request request =
-        new Installation.Request(
-            SwarmOptions.words(servers),
-            image,
-            isInsecure,
-            SwarmOptions.words(certificateNames),
-            memory,
-            stackDirectory,
-            wantsFirewall,
-            dataDisk == null ? "" : new DataDirectory(dataDisk, 1).disk());
+    Installation.Request request = install.request(servers, stackDirectory);
     try (Session session = swarm.open(output, login, isDryRun)) {
-      new Installation(session, StackFiles.shipped(), request, s3Port)
+      new Installation(session, StackFiles.shipped(), request, install.s3Port())
           .run()
           .ifPresentOrElse(
               result -> print(result, Deployment.read(session.internal().swarm()).s3Port()),
@@ -171,7 +117,7 @@ final class SwarmInstallCommand implements Callable<Integer> {
     output.line(
         "  Give a volume 'driver: trivet' in a stack file, as deploy/examples/postgres.yml does.");
     output.line(
-        wantsFirewall
+        install.wantsFirewall()
             ? "  Open your services' public ports: docs/how-to/deploy-swarm.md#firewall"
             : "  Keep ports 2379 to 2381 and %d closed on public addresses: docs/how-to/deploy-swarm.md#firewall"
                 .formatted(usedS3Port));

@@ -8,9 +8,7 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.internal.ClusterConnection;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.restore.Redeployment;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,11 +50,9 @@ final class SwarmRedeployCommand implements Callable<Integer> {
       ServiceBackups.Stacks stacks =
           repository.use(internal, cluster, output, backups -> backups.stacks(backup, names));
       internal.progress().say("use the backup " + stacks.id());
-      Set<String> unrestored = new HashSet<>(stacks.volumes());
-      cluster.client().volumes().list().forEach(volume -> unrestored.remove(volume.getName()));
       List<String> created =
           new Redeployment(internal.manager(), internal.progress(), stacks.swarm())
-              .run(names, unrestored, confirmation::require);
+              .run(names, stacks.unrestoredIn(cluster.client()), confirmation::require);
       output.show(
           () ->
               SwarmOptions.message(

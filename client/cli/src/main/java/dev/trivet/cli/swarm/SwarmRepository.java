@@ -34,15 +34,47 @@ final class SwarmRepository {
       ClusterConnection cluster,
       Output output,
       Function<ServiceBackups, T> work) {
+    String id = cluster.status().getClusterId();
+    return repo.isGiven()
+        ? use(this::open, session, id, output, work)
+        : use(scheduled(session), session, id, output, work);
+  }
+
+  /**
+   * Works with the repository of a schedule.
+   *
+   * @param cluster the ID of the cluster to restore into; empty if there is none yet
+   */
+  static <T> T use(
+      ScheduledRepository scheduled,
+      SwarmSession session,
+      String cluster,
+      Output output,
+      Function<ServiceBackups, T> work) {
+    return use(progress -> openScheduled(scheduled, progress), session, cluster, output, work);
+  }
+
+  private static <T> T use(
+      Function<TerminalProgress, Opened> opener,
+      SwarmSession session,
+      String cluster,
+      Output output,
+      Function<ServiceBackups, T> work) {
     try (TerminalProgress progress = new TerminalProgress(output)) {
-      Opened opened = repo.isGiven() ? open(progress) : openScheduled(session, progress);
+      Opened opened = opener.apply(progress);
       try (Storage storage = opened.storage()) {
         session.progress().say("read the repository " + storage.location());
-        return work.apply(
-            new ServiceBackups(
-                Repository.open(storage, opened.options()), cluster.status().getClusterId()));
+        return work.apply(new ServiceBackups(Repository.open(storage, opened.options()), cluster));
       }
     }
+  }
+
+  private static ScheduledRepository scheduled(SwarmSession session) {
+    return ScheduledRepository.read(session)
+        .orElseThrow(
+            () ->
+                ErrorCode.INVALID_ARGUMENT.exception(
+                    "give the repository with --repo, because 'trivet swarm backup' has set up none"));
   }
 
   private Opened open(TerminalProgress progress) {
@@ -51,13 +83,7 @@ final class SwarmRepository {
   }
 
   /** The keys are in files only while the options are read, and if possible not on a disk. */
-  private static Opened openScheduled(SwarmSession session, TerminalProgress progress) {
-    ScheduledRepository scheduled =
-        ScheduledRepository.read(session)
-            .orElseThrow(
-                () ->
-                    ErrorCode.INVALID_ARGUMENT.exception(
-                        "give the repository with --repo, because 'trivet swarm backup' has set up none"));
+  private static Opened openScheduled(ScheduledRepository scheduled, TerminalProgress progress) {
     Path memory = Path.of("/dev/shm");
     Path directory =
         Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));

@@ -109,7 +109,7 @@ public final class ClientConfiguration {
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
-  private static Path writePrivate(Path file, String content) {
+  public static Path writePrivate(Path file, String content) {
     try {
       Path parent = Files.createDirectories(Objects.requireNonNull(file.getParent()));
       Path temporary = Files.writeString(Files.createTempFile(parent, ".trivet", ".tmp"), content);

@@ -1,11 +1,13 @@
 package dev.trivet.swarm.internal;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +24,22 @@ public final class SecretReader {
   /** Returns the content of those secrets that exist, by name. */
   public static Map<String, String> read(
       SwarmSession session, String image, Collection<String> names) {
+    return readWith("cat", session, image, names);
+  }
+
+  /** The same for secrets that need not be text. */
+  public static Map<String, ByteString> readBytes(
+      SwarmSession session, String image, Collection<String> names) {
+    Map<String, ByteString> contents = new HashMap<>();
+    readWith("base64", session, image, names)
+        .forEach(
+            (name, text) ->
+                contents.put(name, ByteString.copyFrom(Base64.getMimeDecoder().decode(text))));
+    return contents;
+  }
+
+  private static Map<String, String> readWith(
+      String program, SwarmSession session, String image, Collection<String> names) {
     Map<String, String> ids = session.swarm().secrets();
     ids.keySet().retainAll(names);
     if (ids.isEmpty()) {
@@ -50,7 +68,7 @@ public final class SecretReader {
             "cannot read Trivet's secrets on this manager: the helper task is " + task.describe());
       }
       Map<String, String> contents = new HashMap<>();
-      ids.keySet().forEach(name -> contents.put(name, cat(session.manager(), task, name)));
+      ids.keySet().forEach(name -> contents.put(name, run(program, session.manager(), task, name)));
       return contents;
     }
   }
@@ -72,9 +90,9 @@ public final class SecretReader {
     }
   }
 
-  private static String cat(Daemon daemon, Task helper, String name) {
+  private static String run(String program, Daemon daemon, Task helper, String name) {
     return HelperTask.exec(
-            daemon, helper, List.of(HelperTask.BUSYBOX, "cat", "/run/secrets/" + name))
+            daemon, helper, List.of(HelperTask.BUSYBOX, program, "/run/secrets/" + name))
         .filter(content -> !content.isEmpty())
         .orElseThrow(() -> ErrorCode.DOCKER_FAILED.exception("cannot read the secret " + name));
   }

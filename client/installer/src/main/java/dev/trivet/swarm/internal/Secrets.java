@@ -1,5 +1,7 @@
 package dev.trivet.swarm.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.pki.CertificateAuthority;
 import java.security.SecureRandom;
@@ -76,6 +78,11 @@ public final class Secrets {
   /** Creates the first secret of a kind, unless one exists. */
   public void ensure(
       String kind, Collection<String> existing, String purpose, Supplier<String> content) {
+    ensureBytes(kind, existing, purpose, () -> content.get().getBytes(UTF_8));
+  }
+
+  public void ensureBytes(
+      String kind, Collection<String> existing, String purpose, Supplier<byte[]> content) {
     if (of(kind, existing).isEmpty()) {
       session
           .progress()

@@ -52,8 +52,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
   @Option(names = "--once", description = "Apply the newest backup, and exit.")
   private boolean isOnce;
 
-  @GuardedBy("this")
-  private final FollowerReport.Builder report = FollowerReport.newBuilder();
+  @GuardedBy("this") private final FollowerReport.Builder report = FollowerReport.newBuilder();
 
   private BackupListing listing = BackupListing.getDefaultInstance();
 

@@ -1,5 +1,6 @@
 package dev.trivet.swarm.internal.operations;
 
+import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.internal.Image;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
@@ -26,6 +27,15 @@ public record ScheduledRepository(List<String> arguments, Map<String, String> fi
         .filter(service -> service.name().equals(Kind.BACKUP.serviceName()))
         .findFirst()
         .map(service -> of(session, service));
+  }
+
+  /** The repository of a recovery file. */
+  public static ScheduledRepository of(RecoveryFile file) {
+    return new ScheduledRepository(
+        file.getBackupCommandList().stream()
+            .filter(word -> word.matches(OPTIONS) && !word.startsWith("--repo-bandwidth="))
+            .toList(),
+        file.getBackupFilesMap());
   }
 
   private static ScheduledRepository of(SwarmSession session, Service service) {

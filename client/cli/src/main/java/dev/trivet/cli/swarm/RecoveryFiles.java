@@ -1,0 +1,93 @@
+package dev.trivet.cli.swarm;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+import dev.trivet.client.internal.input.InputText;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.localio.FileErrors;
+import dev.trivet.proto.internal.definitions.RecoveryFile;
+import dev.trivet.swarm.internal.ClientConfiguration;
+import dev.trivet.swarm.internal.operations.ScheduledRepository;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/** Reads and writes the file that {@code trivet swarm rebuild} starts from. */
+final class RecoveryFiles {
+  static final String NAME = "trivet-recovery.json";
+
+  private static final int FORMAT = 1;
+  private static final long MAX_BYTES = 64L << 20;
+  private static final String ABOUT =
+      "The keys to the backups of a Trivet cluster. Keep this file secret, and away from its"
+          + " servers. To replace them, run: trivet swarm rebuild FILE SERVER SERVER SERVER";
+
+  private RecoveryFiles() {}
+
+  /** Only its owner can read the file. One with other keys may be their only copy, and is kept. */
+  static void write(Path path, RecoveryFile.Builder content, Consumer<String> notes) {
+    RecoveryFile file = content.setAbout(ABOUT).setFormat(FORMAT).build();
+    try {
+      if (Files.exists(path) && !isCoveredBy(path, file)) {
+        Path former = path;
+        for (int number = 1; Files.exists(former); number++) {
+          former = Path.of(path + "." + number);
+        }
+        notes.accept(
+            "the former recovery file has other keys, and is now " + Files.move(path, former));
+      }
+      var _ =
+          ClientConfiguration.writePrivate(
+              path, JsonFormat.printer().preservingProtoFieldNames().print(file) + "\n");
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot write " + path + ": " + FileErrors.reason(e), e);
+    }
+  }
+
+  private static boolean isCoveredBy(Path path, RecoveryFile next) {
+    try {
+      RecoveryFile former = read(path);
+      return ScheduledRepository.of(former).equals(ScheduledRepository.of(next))
+          && former.getClusterSecret().equals(next.getClusterSecret())
+          && next.getSwarmSecretsMap()
+              .entrySet()
+              .containsAll(former.getSwarmSecretsMap().entrySet());
+    } catch (TrivetException _) {
+      return false;
+    }
+  }
+
+  /** Throws INVALID_ARGUMENT unless it is a complete recovery file. */
+  static RecoveryFile read(Path path) {
+    RecoveryFile.Builder file = RecoveryFile.newBuilder();
+    try {
+      if (Files.size(path) > MAX_BYTES) {
+        throw notRecoveryFile(path);
+      }
+      JsonFormat.parser().ignoringUnknownFields().merge(InputText.read(path), file);
+    } catch (InvalidProtocolBufferException _) {
+      // Its message may quote a key.
+      throw notRecoveryFile(path);
+    } catch (IOException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot read the recovery file " + path + ": " + FileErrors.reason(e), e);
+    }
+    if (file.getFormat() > FORMAT) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(path + " needs a newer version of Trivet");
+    }
+    if (file.getFormat() != FORMAT
+        || file.getBackupCommandCount() == 0
+        || file.getClusterSecret().isEmpty()) {
+      throw notRecoveryFile(path);
+    }
+    return file.build();
+  }
+
+  private static TrivetException notRecoveryFile(Path path) {
+    return ErrorCode.INVALID_ARGUMENT.exception(
+        "%s is not a complete recovery file; 'trivet swarm backup' writes one as %s"
+            .formatted(path, NAME));
+  }
+}
