@@ -64,7 +64,7 @@ final class NodeExit {
   static NodeExit install(Duration closeLimit, LogOptions.Format format) {
     NodeExit exit = new NodeExit(closeLimit, format);
     // Loads the classes of the checks while there is memory.
-    var _ = isCausedByRequests(Failures.unwrap(new ExecutionException(new OutOfMemoryError())));
+    var _ = Failures.isOverload(Failures.unwrap(new ExecutionException(new OutOfMemoryError())));
     Thread.setDefaultUncaughtExceptionHandler(exit::onUncaught);
     return exit;
   }
@@ -94,7 +94,7 @@ final class NodeExit {
       if (!(failure instanceof Error)) {
         err.print("Exception in thread \"" + thread.getName() + "\" ");
         thrown.printStackTrace(err);
-      } else if (isCausedByRequests(failure)) {
+      } else if (Failures.isOverload(failure)) {
         log.error(
             getMarker("NodeExit.thread-failed"),
             "thread {} failed, and the node continues",
@@ -106,16 +106,6 @@ final class NodeExit {
     } catch (OutOfMemoryError e) {
       haltWithoutMemory(e);
     }
-  }
-
-  /**
-   * Clients can exhaust a stack or the network buffers. Both recover when their requests fail, and
-   * no client may be able to end a node.
-   */
-  private static boolean isCausedByRequests(Throwable error) {
-    String message = error.getMessage();
-    return error instanceof StackOverflowError
-        || (error instanceof OutOfMemoryError && message != null && message.contains(" direct "));
   }
 
   private synchronized void announce() {

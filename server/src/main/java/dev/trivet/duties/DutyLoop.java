@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 
 /**
  * Repeats one duty's step. An exception is counted, logged once for each cause, and followed by a
- * backoff. An {@link Error} is fatal, also if a future has wrapped it.
+ * backoff. An {@link Error} is fatal, also if a future has wrapped it, unless it is an {@linkplain
+ * Failures#isOverload overload}.
  *
  * <p>Confined to the duty's thread, except for {@link #status}.
  */
@@ -74,9 +75,9 @@ final class DutyLoop {
     try {
       runner.beforeStep(duty);
       pause = duty.step();
-    } catch (Exception e) {
+    } catch (Exception | StackOverflowError | OutOfMemoryError e) {
       Throwable failure = Failures.unwrap(e);
-      if (failure instanceof Error error) {
+      if (failure instanceof Error error && !Failures.isOverload(error)) {
         throw error;
       }
       return duty.isStopped() ? null : backOff(failure);

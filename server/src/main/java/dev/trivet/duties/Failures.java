@@ -26,6 +26,16 @@ public final class Failures {
     }
   }
 
+  /**
+   * Whether this is an overflowed stack or a lack of network buffers. Clients can cause both, on
+   * all nodes at once, and both pass when the work that met them fails. So neither ends a node.
+   */
+  public static boolean isOverload(Throwable error) {
+    String message = error.getMessage();
+    return error instanceof StackOverflowError
+        || (error instanceof OutOfMemoryError && message != null && message.contains(" direct "));
+  }
+
   /** Removes the wrappers of futures. */
   public static Throwable unwrap(Throwable thrown) {
     Throwable inner = thrown;

@@ -237,6 +237,31 @@ final class DutyRunnerTest {
     assertThat(status().getIsOverdue()).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLackOfNetworkBuffersFailsOnlyOneStep(boolean isWrapped) {
+    Error error = new OutOfMemoryError("Cannot reserve 4194304 bytes of direct buffer memory");
+    AtomicInteger steps = new AtomicInteger();
+    Duty duty =
+        Duty.named("work", USUAL)
+            .running(
+                () -> {
+                  if (steps.incrementAndGet() == 1) {
+                    if (isWrapped) {
+                      CompletableFuture.failedFuture(error).get();
+                    }
+                    throw error;
+                  }
+                });
+    DutyLoop loop = new DutyLoop(duty, runner, log);
+
+    assertThat(loop.step()).isEqualTo(SECOND);
+    assertThat(loop.status().getLastError()).isEqualTo("OutOfMemoryError");
+    assertThat(loop.step()).isEqualTo(SECOND);
+    assertThat(loop.status().getConsecutiveFailures()).isZero();
+    assertThat(fatal).isNotDone();
+  }
+
   @Test
   void aStalledDutyHoldsUpNoOtherAndEndsWhenItIsClosed() throws InterruptedException {
     CountDownLatch stalls = new CountDownLatch(1);
