@@ -1,7 +1,10 @@
 package dev.trivet.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.internal.Internal;
-import java.util.concurrent.ThreadLocalRandom;
+import java.security.SecureRandom;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
@@ -10,8 +13,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * range} of its inode numbers, or a bucket's name and the zero byte after it.
  *
  * <p>Groups are hashed into a fixed number of slots, so an unchanged group may count as changed,
- * but never the reverse. Nothing is stored: the answers hold only for indexes of the same {@link
- * #epoch}, which ends when the tables are closed or replaced.
+ * but never the reverse. Nothing is stored: the answers hold only for the indexes of {@linkplain
+ * #mark marks} that this object remembers. It is discarded when the tables are closed or replaced.
+ * A virtual machine that is rolled back with its memory keeps it, and then uses indexes a second
+ * time, but has forgotten the marks since.
  *
  * <p>Invariant: a change is noted before any view shows it. Thread-safe, with one writer.
  */
@@ -22,16 +27,32 @@ public final class ChangeTracker {
 
   private static final int SLOT_BITS = 15;
 
-  private final long epoch = ThreadLocalRandom.current().nextLong() | 1;
+  private static final int MAX_MARKS = 1024;
+
+  private final SecureRandom random = new SecureRandom();
+  private final long seed = random.nextLong();
+
+  /** The index of each mark by its id, oldest first. */
+  @GuardedBy("this") private final SequencedMap<Long, Long> marks = new LinkedHashMap<>();
 
   /** The index of the last entry that changed a group of each slot. */
   private final AtomicLongArray changedAt = new AtomicLongArray(1 << SLOT_BITS);
 
   ChangeTracker() {}
 
-  /** Random, and not 0. */
-  public long epoch() {
-    return epoch;
+  /** Marks the instant of a view, and returns the mark's id, which is random and not 0. */
+  public synchronized long mark(long index) {
+    long id = random.nextLong() | 1;
+    marks.put(id, index);
+    if (marks.size() > MAX_MARKS) {
+      marks.pollFirstEntry();
+    }
+    return id;
+  }
+
+  /** Whether this is one of the last marks that this object has made. */
+  public synchronized boolean hasMark(long id, long index) {
+    return Long.valueOf(index).equals(marks.get(id));
   }
 
   /**
@@ -81,9 +102,9 @@ public final class ChangeTracker {
     return 0;
   }
 
-  /** FNV-1a, with the epoch as a seed so that no collision lasts. A short key ends with zeros. */
+  /** FNV-1a, with a random seed so that no collision lasts. A short key ends with zeros. */
   private int slot(Table table, byte[] key, int length) {
-    long hash = epoch + table.id() * 0x9E3779B97F4A7C15L;
+    long hash = seed + table.id() * 0x9E3779B97F4A7C15L;
     for (int at = 0; at < length; at++) {
       hash = (hash ^ (at < key.length ? key[at] & 0xff : 0)) * 0x100000001B3L;
     }

@@ -61,6 +61,19 @@ final class UnchangedRowsTest {
   }
 
   @Test
+  void nothingIsTakenOverByANodeThatWasRolledBackWithItsMemory() {
+    long file = node.create("file");
+    backUp();
+    backup.moveMarkAhead(1000);
+
+    write(file);
+    backUp();
+
+    assertThat(backup.reusedRanges()).isZero();
+    assertHasTheCurrentRows();
+  }
+
+  @Test
   void nothingIsTakenOverAfterARestart() {
     long file = node.create("file");
     backUp();

@@ -92,6 +92,13 @@ public final class MemoryBackup {
     }
   }
 
+  /**
+   * Makes this a backup of a later entry, which a node has forgotten because it was rolled back.
+   */
+  public void moveMarkAhead(long entries) {
+    mark = mark.toBuilder().setIndex(mark.getIndex() + entries).build();
+  }
+
   public int reusedRanges() {
     return reusedRanges;
   }

@@ -24,13 +24,16 @@ public record RowRanges(
 
   /** Whether the earlier backup has a range, and what has changed since then is known. */
   public boolean isKnown(ByteString id) {
-    return since.getEpoch() == changes.epoch() && known.contains(id);
+    return hasMark() && known.contains(id);
   }
 
   /** As in {@link ChangeTracker#isUnchangedSince}. */
   public boolean isUnchanged(Table table, byte[] prefix) {
-    return since.getEpoch() == changes.epoch()
-        && changes.isUnchangedSince(since.getIndex(), table, prefix);
+    return hasMark() && changes.isUnchangedSince(since.getIndex(), table, prefix);
+  }
+
+  private boolean hasMark() {
+    return changes.hasMark(since.getEpoch(), since.getIndex());
   }
 
   /** The id of the range that has a table's rows with this prefix. */

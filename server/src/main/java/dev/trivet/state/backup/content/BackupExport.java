@@ -84,10 +84,9 @@ public final class BackupExport {
   @Internal
   public static void readChanges(
       Rows rows, SnapshotHead head, RowRanges ranges, Consumer<BackupPart> target) {
+    long index = Store.appliedIn(rows).index();
     ChangeMark.Builder mark =
-        ChangeMark.newBuilder()
-            .setEpoch(ranges.changes().epoch())
-            .setIndex(Store.appliedIn(rows).index());
+        ChangeMark.newBuilder().setEpoch(ranges.changes().mark(index)).setIndex(index);
     target.accept(BackupPart.newBuilder().setMark(mark).build());
     read(rows, head, excerpts(rows, Map.of(), target), ranges, target);
   }
