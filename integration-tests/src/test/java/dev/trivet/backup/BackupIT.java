@@ -12,6 +12,7 @@ import dev.trivet.backup.TestCluster.Result;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestDistribution;
 import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ final class BackupIT {
   }
 
   @Test
-  void aDamagedIncompleteOrWronglyKeyedRepositoryChangesNothing() throws Exception {
+  void anUnreadableOrWronglyKeyedRepositoryChangesNothing() throws Exception {
     Path root = directory.resolve("damaged");
     Path key =
         Files.writeString(directory.resolve("right"), "\uFEFF the right key of this test \r\n");
@@ -94,12 +95,14 @@ final class BackupIT {
           fresh.attempt("backup restore --repo-key-file " + wrong + " --repo " + root),
           6,
           "wrong key");
-      for (String kind : List.of("config", "backups", "meta", "data")) {
+      // As in a repository of an earlier version.
+      Folders.deleteTree(root.resolve("mirror"));
+      for (String kind : List.of("config", "backups")) {
         Path file =
             kind.equals("config") ? root.resolve(kind) : files(root.resolve(kind)).getFirst();
         byte[] intact = Files.readAllBytes(file);
         byte[] flipped = intact.clone();
-        flipped[flipped.length / 2] ^= 1;
+        flipped[flipped.length / 2] ^= 3;
         Files.write(file, flipped);
         assertFails(fresh.attempt("backup restore " + id + " " + repo), 7, "fails its checksum");
         assertThat(offline("backup verify " + repo).code()).isEqualTo(7);

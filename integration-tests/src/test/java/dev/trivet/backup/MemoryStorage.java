@@ -22,6 +22,8 @@ final class MemoryStorage implements Storage {
   /** Gets "put NAME" or "delete NAME" before any change but that of a lock. */
   volatile Consumer<String> beforeChange = _ -> {};
 
+  volatile Consumer<String> beforeRead = _ -> {};
+
   /** Files below "data" that are listed but not stored. */
   volatile Supplier<Stream<Entry>> listedData = Stream::empty;
 
@@ -69,6 +71,7 @@ final class MemoryStorage implements Storage {
 
   @Override
   public byte @Nullable [] get(String name) {
+    beforeRead.accept(name);
     packReads.addAndGet(name.startsWith("packs/") ? 1 : 0);
     return files.get(name);
   }

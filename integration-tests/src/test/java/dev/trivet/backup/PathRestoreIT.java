@@ -230,8 +230,8 @@ final class PathRestoreIT {
     "--volume db --path conf/up/large --to DIR, 1, not followed",
     "--volume db --path conf --path none --to DIR, 3, has no /none",
     "--volume none --path conf --to DIR, 3, no volume none",
-    "--volume db --to DIR, 2, need --path",
-    "--bucket photos --path cat --to DIR, 2, needs --volume",
+    "--volume db --overwrite, 2, need --path",
+    "--path conf --to DIR, 2, needs --volume",
     "--volume db --path conf --as never --to DIR, 2, not both",
     "--volume db --path conf --to DIR --overwrite --skip-existing, 2, not both"
   })

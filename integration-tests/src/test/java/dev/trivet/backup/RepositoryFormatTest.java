@@ -211,8 +211,11 @@ final class RepositoryFormatTest {
     byte[] pack = storage.file(storage.names("packs/").getFirst());
     pack[20] ^= 1;
 
-    var _ = prune();
+    List<String> before = storage.names("");
+    assertThat(prune().getDamagedIdsCount()).isEqualTo(1);
+    assertThat(storage.names("")).isEqualTo(before);
     pack[20] ^= 1;
+    var _ = prune();
 
     assertThat(storage.names("index/")).hasSize(1).doesNotContain(index);
     assertIntact();
@@ -221,6 +224,7 @@ final class RepositoryFormatTest {
   @Test
   void nothingIsPrunedWhileAPartOfAnIndexIsMissing() {
     BackupSummary last = backUpAllAndThenHalf();
+    storage.names("mirror/").forEach(storage::delete);
     storage.names(StoredFile.of(parts(last).getFirst()).name()).forEach(storage::delete);
     List<String> before = storage.names("");
 
@@ -329,6 +333,7 @@ final class RepositoryFormatTest {
   void theNextBackupReplacesALostFileOfFragments(String directory) {
     useFragmentsIf(true);
     BackupSummary first = backUp();
+    storage.names("mirror/").forEach(storage::delete);
     storage.delete(storage.names(directory).getFirst());
 
     assertThat(verify(Verifier.Mode.QUICK).getBadFiles()).isPositive();
@@ -345,9 +350,11 @@ final class RepositoryFormatTest {
     var _ = backUp();
     String recipes = storage.names("recipes/").getFirst();
     truncate(recipes);
+    truncate("mirror/" + recipes);
     List<String> before = storage.names("");
 
-    assertThatThrownBy(this::prune).hasMessageContainingAll("nothing was pruned", recipes);
+    assertThat(prune().getDamagedIdsCount()).isEqualTo(1);
+    assertThat(progress.notes).anyMatch(note -> note.contains(recipes));
     assertThat(storage.names("")).isEqualTo(before);
     BackupSummary healed = backUp();
     var _ = prune();

@@ -8,7 +8,7 @@ import io.grpc.Status;
  * never changed, a row never removed.
  *
  * <p>Exit codes: 1 failed, 2 usage, 3 not found or compare false, 4 unreachable and nothing
- * applied, 5 outcome unknown, 6 not allowed, 7 check failed, 70 bug.
+ * applied, 5 outcome unknown, 6 not allowed, 7 check failed, 8 partly restored, 70 bug.
  */
 public enum ErrorCode {
   // Key space: texts are etcd's, which its clients compare.
@@ -228,6 +228,15 @@ public enum ErrorCode {
       7,
       Effect.FAILED,
       "run 'trivet backup verify' to see which backups are intact"),
+  PARTLY_RESTORED(
+      Status.Code.DATA_LOSS,
+      "the backup is damaged, and only its intact part was restored",
+      "InternalError",
+      500,
+      Errno.EIO,
+      8,
+      Effect.FAILED,
+      "restore what is lost from another backup, or replace it"),
   REPOSITORY_KEY(
       Status.Code.PERMISSION_DENIED,
       "the key does not match the backup repository",

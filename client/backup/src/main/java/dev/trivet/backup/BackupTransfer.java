@@ -454,6 +454,15 @@ public final class BackupTransfer {
             existing,
             backupsBesides(existing));
     repository.commit(backup, lock);
+    try {
+      repository.repairMirror(lock);
+    } catch (TrivetException e) {
+      repository
+          .progress()
+          .note(
+              "warning: the backup is saved, but some files have no mirror until the next one: "
+                  + e.getMessage());
+    }
     LostData.lines(index.getSectionsList()).forEach(repository.progress()::note);
     return backup;
   }

@@ -65,7 +65,7 @@ final class LocalTarget {
   }
 
   /** Only a URI can give a path bytes that are not text in the locale's encoding. */
-  private static Path pathOf(ByteString bytes) {
+  static Path pathOf(ByteString bytes) {
     StringBuilder uri = new StringBuilder("file:///");
     for (byte each : bytes.toByteArray()) {
       if (each != '/') {
@@ -78,12 +78,15 @@ final class LocalTarget {
     return bytes.byteAt(0) == '/' ? path : path.subpath(0, path.getNameCount());
   }
 
+  static FileChannel createPrivate(Path path) throws IOException {
+    return FileChannel.open(
+        path,
+        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+  }
+
   private void writeData(Path path, SavedFile file) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(
-            path,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+    try (FileChannel channel = createPrivate(path)) {
       contents.read(file, (offset, bytes) -> write(channel, offset, bytes.asReadOnlyByteBuffer()));
       long size = file.attributes().getSizeBytes();
       if (channel.size() < size) {
@@ -95,7 +98,7 @@ final class LocalTarget {
     }
   }
 
-  private static void write(FileChannel channel, long offset, ByteBuffer bytes) {
+  static void write(FileChannel channel, long offset, ByteBuffer bytes) {
     try {
       for (long at = offset; bytes.hasRemaining(); ) {
         at += channel.write(bytes, at);
@@ -134,7 +137,7 @@ final class LocalTarget {
     }
   }
 
-  private static TrivetException failure(Path path, IOException cause) {
+  static TrivetException failure(Path path, IOException cause) {
     return ErrorCode.LOCAL_IO.exception(
         "cannot write " + LostData.printable(path.toString()) + ": " + FileErrors.reason(cause),
         cause);

@@ -1,27 +1,17 @@
 package dev.trivet.backup;
 
-import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
-import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.transfer.ChunkReader;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.localio.internal.DiskMap;
-import dev.trivet.objects.Manifests;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.proto.backup.RowChunk;
-import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
-import dev.trivet.proto.blobs.Manifest;
-import dev.trivet.proto.blobs.Part;
-import dev.trivet.proto.snapshot.SnapshotRow;
-import dev.trivet.proto.snapshot.SnapshotRows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /** Names the files and blobs whose data an incomplete backup lacks. */
 public final class LostData {
@@ -48,21 +38,28 @@ public final class LostData {
               section.addLostNames(name);
             }
           };
-      if (section.getSection().getKind() == Section.Kind.VOLUME) {
-        try (SavedVolume volume = new SavedVolume(section.getSection(), parts, chunks);
-            DiskMap ofFiles = new DiskMap()) {
-          nameFiles(volume, ofFiles, sink);
-        }
-      } else {
-        nameBlobs(
-            section.getSection(),
-            FluentIterable.from(parts)
-                .transformAndConcat(SectionIndex::getChunksList)
-                .transform(chunks::read),
-            draft::isLost,
-            sink);
-      }
+      name(section.getSection(), parts, chunks, sink);
       named += section.getLostNamesCount();
+    }
+  }
+
+  /** Names what uses the lost extents of a section, or {@linkplain Salvage#isStandIn stand-ins}. */
+  static void name(
+      Section section, Iterable<SectionIndex> parts, ChunkReader chunks, Consumer<String> sink) {
+    if (section.getKind() == Section.Kind.VOLUME) {
+      try (SavedVolume volume = new SavedVolume(section, parts, chunks);
+          DiskMap ofFiles = new DiskMap()) {
+        nameFiles(volume, ofFiles, sink);
+      }
+    } else {
+      try (SavedBucket bucket = new SavedBucket(section, parts, chunks::read)) {
+        bucket.forEach(
+            blob -> {
+              if (bucket.lacksDataOf(blob)) {
+                sink.accept(bucket.nameOf(blob));
+              }
+            });
+      }
     }
   }
 
@@ -86,41 +83,6 @@ public final class LostData {
   /** As a scrub names it. */
   static String nameOf(Section volume, SavedFile file) {
     return "file " + volume.getName() + ":" + file.path();
-  }
-
-  /** The parts of an object directly precede it. */
-  private static void nameBlobs(
-      Section bucket,
-      Iterable<RowChunk> chunks,
-      Predicate<ByteString> isLost,
-      Consumer<String> sink) {
-    long lostPartsId = -1;
-    for (RowChunk chunk : chunks) {
-      for (SnapshotRows rows : chunk.getTablesList()) {
-        String table = rows.getTable();
-        for (SnapshotRow row : rows.getRowsList()) {
-          if (table.equals("part")) {
-            if (ChunkReader.value(row, Part.parser()).getPiecesList().stream()
-                .anyMatch(piece -> isLost.test(piece.getExtent().getId()))) {
-              lostPartsId = ChunkReader.number(row.getKey());
-            }
-          } else if (table.equals("object") || table.equals("object-version")) {
-            Manifest blob = ChunkReader.value(row, SavedObject.parser()).getManifest();
-            if (blob.getPartsId() == lostPartsId
-                || blob.getExtentsList().stream().anyMatch(each -> isLost.test(each.getId()))) {
-              sink.accept(
-                  "blob %s/%s%s"
-                      .formatted(
-                          bucket.getName(),
-                          printable(row.getKey().toStringUtf8()),
-                          table.equals("object")
-                              ? ""
-                              : " (version " + Manifests.versionId(blob) + ")"));
-            }
-          }
-        }
-      }
-    }
   }
 
   /** A name must not forge a line, control the terminal, or fill the index. */

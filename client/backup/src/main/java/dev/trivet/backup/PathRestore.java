@@ -6,6 +6,7 @@ import dev.trivet.backup.TargetDirectory.Kind;
 import dev.trivet.backup.internal.ContentReader;
 import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.internal.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -30,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Restores files and directories of a backup's volume to the same paths in a volume or below a
- * local directory. A first walk looks for conflicts, so that nothing is written if there is one.
- * Symbolic links are followed neither in the backup nor in the target. Not thread-safe.
+ * local directory. A first walk looks for conflicts, so that nothing is written if there is one. A
+ * file that the backup lacks anything of is left out, and named in the report. Symbolic links are
+ * followed neither in the backup nor in the target. Not thread-safe.
  */
 public final class PathRestore implements AutoCloseable {
   /** What to do if a file to restore exists. Directories are merged in any case. */
@@ -45,10 +47,13 @@ public final class PathRestore implements AutoCloseable {
   private final String volumeName;
   private final Set<List<String>> paths = new LinkedHashSet<>();
   private final Existing existing;
-  private final ChunkReader chunks = new ChunkReader(chunk -> reader().read(chunk));
+  private final ChunkReader chunks = new ChunkReader(chunk -> salvage().rows(chunk));
+  private final Spool parts = new Spool();
 
   /** Null until it is needed, so that its listing is later than the choice of a backup. */
   private @Nullable ContentReader reader;
+
+  private @Nullable Salvage salvage;
 
   /**
    * @param paths from the volume's root, with or without a leading slash or "VOLUME:/"
@@ -75,11 +80,19 @@ public final class PathRestore implements AutoCloseable {
     return names;
   }
 
-  private ContentReader reader() {
-    if (reader == null) {
+  private Salvage salvage() {
+    if (salvage == null) {
       reader = repository.reader();
+      salvage = new Salvage(reader);
     }
-    return reader;
+    return salvage;
+  }
+
+  /** Whether the volume's root has any name that is readable. */
+  boolean hasFiles(BackupSummary backup) {
+    try (SavedVolume volume = volumeOf(backup)) {
+      return volume.hasNames();
+    }
   }
 
   /**
@@ -97,7 +110,7 @@ public final class PathRestore implements AutoCloseable {
     }
   }
 
-  /** Whether the paths, which the backup must have, hold anything but directories. */
+  /** Whether the paths, which the backup must have, may hold anything but directories. */
   @Internal
   public boolean hasFilesIn(BackupSummary backup) {
     try (SavedVolume volume = volumeOf(backup)) {
@@ -109,7 +122,7 @@ public final class PathRestore implements AutoCloseable {
             found.compareAndSet(false, !file.isDirectory());
             return found.get() ? null : found;
           });
-      return hasFiles.get();
+      return hasFiles.get() || volume.mayLackNames();
     }
   }
 
@@ -117,7 +130,7 @@ public final class PathRestore implements AutoCloseable {
     for (SavedSection each : repository.openIndex(backup).sections()) {
       Section section = each.section();
       if (section.getKind() == Section.Kind.VOLUME && section.getName().equals(volumeName)) {
-        return new SavedVolume(section, each.parts(reader()::read), chunks);
+        return new SavedVolume(section, salvage().parts(each, parts), chunks);
       }
     }
     throw ErrorCode.VOLUME_NOT_FOUND.exception(
@@ -153,6 +166,12 @@ public final class PathRestore implements AutoCloseable {
           only.computeIfAbsent(file.inode(), _ -> new HashSet<>()).add(name);
         }
         file = volume.lookup(file, name);
+        if (file == null && volume.mayLackNames()) {
+          throw ErrorCode.DATA_LOST.exception(
+              source
+                  + " is damaged, and may have lost /"
+                  + LostData.printable(String.join("/", path)));
+        }
         if (file == null) {
           throw ErrorCode.NO_ENTRY.exception(
               source + " has no /" + LostData.printable(String.join("/", path)));
@@ -198,6 +217,7 @@ public final class PathRestore implements AutoCloseable {
   @Override
   public void close() {
     chunks.close();
+    parts.close();
     if (reader != null) {
       reader.close();
     }
@@ -209,11 +229,15 @@ public final class PathRestore implements AutoCloseable {
     private final SavedVolume volume;
     private final Map<Long, Set<ByteString>> only;
     private final RestoreReport.Builder report = RestoreReport.newBuilder();
+    private final Losses losses = new Losses(report);
+
+    /** Whether all names of some directory are wanted. */
+    private boolean hasWholeDirectory;
 
     Copy(BackupSummary backup, SavedVolume volume) {
       this.volume = volume;
       only = select(backup, volume);
-      contents = new FileContents(repository, reader(), volume);
+      contents = new FileContents(repository, salvage(), volume);
       report.setBackupId(backup.getId());
     }
 
@@ -228,11 +252,18 @@ public final class PathRestore implements AutoCloseable {
       } catch (TrivetException e) {
         throw e.code().exception(e.getMessage() + "; some files may have been restored", e);
       }
-      return report.build();
+      if (volume.mayLackNames() && hasWholeDirectory) {
+        losses.add("perhaps some files of volume " + volumeName + ", and their names");
+      }
+      losses.blame(salvage());
+      return Losses.requireAnything(report.build());
     }
 
     /** What is in the file's place. Throws if it is in the way. */
     private Kind check(TargetDirectory parent, SavedFile file) {
+      if (file.isStandIn() && !file.isDirectory()) {
+        return Kind.ABSENT;
+      }
       Kind kind = parent.kindOf(file.name());
       if (kind == Kind.OTHER && file.isDirectory()) {
         throw ErrorCode.NOT_A_DIRECTORY.exception(
@@ -258,18 +289,32 @@ public final class PathRestore implements AutoCloseable {
       if (kind == Kind.OTHER && existing == Existing.KEEP) {
         report.setKeptFiles(report.getKeptFiles() + 1);
       } else if (volume.lacksDataOf(file)) {
-        report.setLostTotal(report.getLostTotal() + 1);
-        if (report.getLostNamesCount() < LostData.MAX_NAMES) {
-          report.addLostNames(LostData.nameOf(volume.section(), file));
-        }
-      } else if (parent.put(file, kind == Kind.OTHER)) {
-        report.setRestoredFiles(report.getRestoredFiles() + 1);
+        losses.add(LostData.nameOf(volume.section(), file));
+      } else {
+        put(parent, file, kind == Kind.OTHER);
       }
       return null;
     }
 
+    private void put(TargetDirectory parent, SavedFile file, boolean replaces) {
+      try {
+        if (parent.put(file, replaces)) {
+          report.setRestoredFiles(report.getRestoredFiles() + 1);
+        }
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
+          throw e;
+        }
+        losses.add(LostData.nameOf(volume.section(), file));
+      }
+    }
+
     @Override
     public void leave(TargetDirectory target, SavedFile directory) {
+      hasWholeDirectory |= !only.containsKey(directory.inode());
+      if (volume.lacksAttributesOf(directory)) {
+        losses.add("the attributes of directory " + volumeName + ":" + directory.path());
+      }
       target.finish(directory);
     }
   }

@@ -34,6 +34,16 @@ record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record
     return Modes.isDirectory(attributes);
   }
 
+  /** Whether its inode is lost. No real inode has neither a link nor a time. */
+  boolean isStandIn() {
+    return attributes().getLinks() == 0 && attributes().getChangeTimeNanos() == 0;
+  }
+
+  /** Whether this is the inode or lies below it. */
+  boolean isWithin(long directory) {
+    return inode() == directory || (parent != null && parent.isWithin(directory));
+  }
+
   boolean isRegular() {
     return Modes.isRegular(attributes());
   }

@@ -5,12 +5,15 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.transfer.ChunkReader;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.posix.InodeRules;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Xattr;
 import dev.trivet.proto.files.XattrList;
@@ -30,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The files of a volume in a backup, without its snapshots. The rows are those that the server's
- * {@code SavedVolumes} writes. Not thread-safe.
+ * {@code SavedVolumes} writes. If they have {@linkplain Salvage#isGap gaps}, a file counts as
+ * intact only if its rows add up. Not thread-safe.
  */
 final class SavedVolume implements AutoCloseable {
   /** Receives the names of a walk. {@code S} is what it needs to know about a directory. */
@@ -50,6 +54,12 @@ final class SavedVolume implements AutoCloseable {
   private final DiskMap lost = new DiskMap();
   private final Map<String, ChunkSpans> spans = new HashMap<>();
   private boolean isBeingRolledBack;
+  private boolean hasGap;
+
+  /** Whether a gap lies between the last readable inode and the first rows after the names. */
+  private boolean mayLackNames;
+
+  private boolean isPastNames;
 
   /** Reads each chunk that the reader has not seen yet. */
   SavedVolume(Section section, Iterable<SectionIndex> parts, ChunkReader chunks) {
@@ -72,14 +82,34 @@ final class SavedVolume implements AutoCloseable {
 
   private void add(MetadataFile chunk) {
     spans.forEach((table, ofTable) -> ofTable.add(chunks.span(chunk, table)));
-    ChunkReader.Span own = chunks.span(chunk, "volume");
-    if (own.first() <= own.last()) {
+    if (has(chunk, ChunkReader.GAP)) {
+      hasGap = true;
+      mayLackNames |= !isPastNames;
+    } else if (has(chunk, "inode")) {
+      mayLackNames = false;
+    }
+    isPastNames |= has(chunk, "slice") || has(chunk, "xattr") || has(chunk, "volume");
+    if (has(chunk, "volume")) {
       isBeingRolledBack =
           chunks.read(chunk).getTablesList().stream()
               .filter(table -> table.getTable().equals("volume"))
               .map(table -> ChunkReader.value(table.getRows(0), VolumeRecord.parser()))
               .anyMatch(volume -> volume.getSnapshots().getRollbackGeneration() != 0);
     }
+  }
+
+  private boolean has(MetadataFile chunk, String table) {
+    ChunkReader.Span span = chunks.span(chunk, table);
+    return span.first() <= span.last();
+  }
+
+  /** Whether a walk may miss files. */
+  boolean mayLackNames() {
+    return mayLackNames;
+  }
+
+  boolean hasNames() {
+    return rows("dentry", InodeRules.ROOT).findAny().isPresent();
   }
 
   Section section() {
@@ -105,6 +135,7 @@ final class SavedVolume implements AutoCloseable {
 
   SavedFile root() {
     InodeRecord root = inode(InodeRules.ROOT);
+    root = root == null && hasGap ? standIn(InodeRules.ROOT, InodeRules.ROOT) : root;
     if (root == null) {
       throw ErrorCode.REPOSITORY_DAMAGED.exception("the backup's volume has no root directory");
     }
@@ -159,12 +190,23 @@ final class SavedVolume implements AutoCloseable {
     }
     long number = ChunkReader.number(entry.getValue());
     InodeRecord inode = number == InodeRules.ROOT ? null : inode(number);
+    if (inode == null && hasGap && !directory.isWithin(number)) {
+      inode = standIn(number, directory.inode());
+    }
     if (inode == null
         || (SavedFile.isDirectory(inode.getAttributes())
             && inode.getParent() != directory.inode())) {
       return null;
     }
     return new SavedFile(directory, name, inode);
+  }
+
+  /** For an inode that is in a gap: a private directory if it has names, or else one of no type. */
+  private InodeRecord standIn(long number, long parent) {
+    boolean isDirectory = number == InodeRules.ROOT || rows("dentry", number).findAny().isPresent();
+    Attributes.Builder attributes =
+        Attributes.newBuilder().setInode(number).setMode(isDirectory ? Modes.DIRECTORY | 0700 : 0);
+    return InodeRecord.newBuilder().setParent(parent).setAttributes(attributes).build();
   }
 
   List<Xattr> xattrs(SavedFile file) {
@@ -177,6 +219,12 @@ final class SavedVolume implements AutoCloseable {
 
   /** In any order. */
   Stream<Slice> slices(SavedFile file) {
+    // A node removes the rows of a large punched or truncated range in steps.
+    ByteRanges discarded = ByteRanges.ofBounds(file.record().getDiscardedRangesList());
+    return sliceRows(file).filter(slice -> !discarded.covers(slice.getOffset(), 1));
+  }
+
+  private Stream<Slice> sliceRows(SavedFile file) {
     long content = file.record().getContent() == 0 ? file.inode() : file.record().getContent();
     return file.isRegular()
         ? rows("slice", content).map(row -> ChunkReader.value(row, Slice.parser()))
@@ -185,13 +233,30 @@ final class SavedVolume implements AutoCloseable {
 
   /** The extents of a file that the backup lacks, once for each slice. */
   Stream<ByteString> lostExtents(SavedFile file) {
-    return lost.size() == 0
-        ? Stream.empty()
-        : slices(file).map(slice -> slice.getExtent().getExtentId()).filter(lost::contains);
+    return slices(file)
+        .map(slice -> slice.getExtent().getExtentId())
+        .filter(id -> Salvage.isStandIn(id) || (lost.size() > 0 && lost.contains(id)));
   }
 
   boolean lacksDataOf(SavedFile file) {
-    return lostExtents(file).findAny().isPresent();
+    return (hasGap && lacksRowsOf(file)) || lostExtents(file).findAny().isPresent();
+  }
+
+  private boolean lacksRowsOf(SavedFile file) {
+    Attributes saved = file.attributes();
+    return !file.isDirectory()
+        && (lacksAttributesOf(file)
+            || (file.isRegular()
+                && sliceRows(file).mapToLong(Slice::getLength).sum() != saved.getStoredBytes())
+            || slices(file)
+                .anyMatch(
+                    slice -> slice.hasExtent() && extent(slice.getExtent().getExtentId()) == null));
+  }
+
+  /** Whether its inode or its extended attributes are in a gap. */
+  boolean lacksAttributesOf(SavedFile file) {
+    return hasGap
+        && (file.isStandIn() || (file.attributes().getXattrBytes() > 0 && xattrs(file).isEmpty()));
   }
 
   private @Nullable InodeRecord inode(long number) {

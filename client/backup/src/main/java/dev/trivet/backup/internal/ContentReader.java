@@ -15,6 +15,12 @@ public interface ContentReader extends AutoCloseable {
 
   byte[] read(ExtentSize extent, int piece);
 
+  /** Like {@link #read(MetadataFile)}, but after damage it returns the intact bytes. */
+  Salvaged salvage(MetadataFile file);
+
+  /** The same for a piece of an extent. */
+  Salvaged salvage(ExtentSize extent, int piece);
+
   /**
    * Runs the action for each extent, in any order and on several threads, with a function that
    * reads the extent's pieces by number. Neighbours in a pack are fetched with one request.

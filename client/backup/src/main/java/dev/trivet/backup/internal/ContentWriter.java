@@ -14,6 +14,7 @@ public interface ContentWriter extends AutoCloseable {
   /** False before format 3, and then cuts have no effect. */
   boolean sharesFragments();
 
+  /** False also if it lacks its mirror, or was found damaged. */
   boolean has(MetadataFile file);
 
   boolean has(ExtentSize extent, int piece);
@@ -26,8 +27,8 @@ public interface ContentWriter extends AutoCloseable {
   /**
    * Stores a chunk without the fragments that the repository has.
    *
-   * @param cuts ascending offsets at which the data of files and blobs begins or ends; none to
-   *     store it whole
+   * @param cuts the offsets at which the data of each file or blob begins and ends, ascending; none
+   *     to store it whole
    */
   void write(MetadataFile file, byte[] payload, int[] cuts);
 

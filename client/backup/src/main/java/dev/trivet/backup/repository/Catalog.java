@@ -22,12 +22,18 @@ final class Catalog implements AutoCloseable {
           "(?<name>meta/([0-9a-f]{2})/\\2[0-9a-f]{62}|data/([0-9a-f]{2})/\\3[0-9a-f]{30}\\.(?:0|[1-9][0-9]{0,8}))"
               + "(?:-(?<size>[1-9][0-9]{0,8}))?");
 
+  private static final Pattern MIRROR =
+      Pattern.compile("mirror/meta/([0-9a-f]{2})/\\1[0-9a-f]{62}");
+
   private final Repository repository;
   private final Packs packs;
   private final Recipes recipes;
 
   /** By {@link StoredFile#keyOf}. Copies are only appended, so their positions are stable. */
   private final DiskMap copies = new DiskMap();
+
+  /** By hash: the size of the mirror of a root, part or chunk. */
+  private final DiskMap mirrors = new DiskMap();
 
   /** The causes for which the storage was listed again. */
   @GuardedBy("this") private final DiskMap refreshes = new DiskMap();
@@ -57,6 +63,17 @@ final class Catalog implements AutoCloseable {
 
   private void listFiles(Consumer<Storage.Entry> others) {
     recipes.list(others);
+    repository
+        .storage()
+        .list(
+            Mirror.of(StoredFile.METADATA),
+            file -> {
+              if (MIRROR.matcher(file.name()).matches()) {
+                addMirror(Mirror.originalOf(file.name()), file.sizeBytes());
+              } else {
+                others.accept(file);
+              }
+            });
     for (String directory : List.of(StoredFile.METADATA, StoredFile.DATA)) {
       repository
           .storage()
@@ -111,6 +128,21 @@ final class Catalog implements AutoCloseable {
             });
   }
 
+  void addMirror(String name, long sizeBytes) {
+    mirrors.put(StoredFile.keyOf(name), DiskMap.bytes(sizeBytes));
+  }
+
+  boolean hasMirror(StoredFile file) {
+    return mirrors.contains(StoredFile.keyOf(file.name()));
+  }
+
+  /**
+   * The {@link StoredFile#keyOf keys} of the metadata that has a mirror, with the mirror's size.
+   */
+  Iterable<DiskMap.Entry> mirrors() {
+    return mirrors;
+  }
+
   List<Copy> copiesOf(String name) {
     ByteString known = copies.get(StoredFile.keyOf(name));
     return known == null ? List.of() : Copy.parseAll(known);
@@ -152,6 +184,7 @@ final class Catalog implements AutoCloseable {
   @Override
   public synchronized void close() {
     copies.close();
+    mirrors.close();
     refreshes.close();
     packs.close();
     recipes.close();

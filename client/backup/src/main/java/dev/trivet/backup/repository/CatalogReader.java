@@ -1,8 +1,13 @@
 package dev.trivet.backup.repository;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.backup.internal.ContentReader;
+import dev.trivet.backup.internal.Salvaged;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.internal.Recipe;
@@ -19,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads content from the first intact copy that a catalog knows, or else by a recipe. Closing it
- * closes the catalog.
+ * Reads content from the first intact copy that a catalog knows, or else by a recipe, or else from
+ * its mirror. Closing it closes the catalog.
  */
 final class CatalogReader implements ContentReader {
   /** Reading this many unwanted bytes is cheaper than another request. */
@@ -50,7 +55,11 @@ final class CatalogReader implements ContentReader {
 
   @Override
   public byte[] read(MetadataFile file) {
-    return read(StoredFile.of(file));
+    Salvaged salvaged = salvage(file);
+    if (!salvaged.isIntact()) {
+      throw ErrorCode.REPOSITORY_DAMAGED.exception(salvaged.problem());
+    }
+    return salvaged.bytes().toByteArray();
   }
 
   @Override
@@ -58,6 +67,27 @@ final class CatalogReader implements ContentReader {
     return read(StoredFile.piece(extent, piece));
   }
 
+  @Override
+  public Salvaged salvage(MetadataFile file) {
+    return salvage(StoredFile.of(file));
+  }
+
+  @Override
+  public Salvaged salvage(ExtentSize extent, int piece) {
+    return salvage(StoredFile.piece(extent, piece));
+  }
+
+  Salvaged salvage(StoredFile file) {
+    try {
+      return new Salvaged(UnsafeByteOperations.unsafeWrap(read(file)), ByteRanges.NONE, "");
+    } catch (TrivetException e) {
+      Envelope.requireDamage(e);
+      return new Remains(repository, file, e)
+          .assemble(catalog.recipes().of(file), this::readIntact);
+    }
+  }
+
+  /** Does not use the mirror. */
   byte[] read(StoredFile file) {
     return read(file, this::fetch);
   }
@@ -88,6 +118,16 @@ final class CatalogReader implements ContentReader {
   /** Goes on after a damaged fragment, so that a verification learns of each. */
   private void readAll(
       List<Fragments.Placed> fragments, BiConsumer<Fragments.Placed, byte[]> receiver) {
+    List<TrivetException> problems = readIntact(fragments, receiver);
+    if (!problems.isEmpty()) {
+      throw problems.getFirst();
+    }
+  }
+
+  /** Returns the problems of the other fragments. */
+  @CanIgnoreReturnValue
+  private List<TrivetException> readIntact(
+      List<Fragments.Placed> fragments, BiConsumer<Fragments.Placed, byte[]> receiver) {
     List<TrivetException> problems = new ArrayList<>();
     BiConsumer<Fragments.Placed, Frames> readOne =
         (fragment, frames) -> {
@@ -99,9 +139,7 @@ final class CatalogReader implements ContentReader {
           }
         };
     tasks(fragments, each -> each.file().name(), fragments.size(), readOne).forEach(Runnable::run);
-    if (!problems.isEmpty()) {
-      throw problems.getFirst();
-    }
+    return problems;
   }
 
   private byte[] readCopy(StoredFile file, Frames frames) {

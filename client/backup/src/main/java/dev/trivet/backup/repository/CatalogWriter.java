@@ -11,6 +11,7 @@ import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.internal.Recipe;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CatalogWriter implements ContentWriter {
   private static final int SMALL_EXTENT_BYTES = 1 << 20;
+  private static final int MAX_WARNINGS = 10;
 
   private final Repository repository;
   private final RepositoryLock lock;
@@ -31,6 +33,9 @@ final class CatalogWriter implements ContentWriter {
 
   /** The ids of the fragments that a thread has undertaken to store. */
   private final DiskMap newFragments = new DiskMap();
+
+  /** By {@link StoredFile#keyOf}: content that was found damaged. */
+  private final DiskMap damaged = new DiskMap();
 
   /** After it, content that other writes have relied on may never be stored. */
   private volatile @Nullable RuntimeException failure;
@@ -79,18 +84,35 @@ final class CatalogWriter implements ContentWriter {
 
   @Override
   public boolean has(MetadataFile file) {
-    return catalog.has(StoredFile.of(file));
+    return isStored(StoredFile.of(file)) && catalog.hasMirror(StoredFile.of(file));
   }
 
   @Override
   public boolean has(ExtentSize extent, int piece) {
-    return catalog.has(StoredFile.piece(extent, piece));
+    return isStored(StoredFile.piece(extent, piece));
+  }
+
+  private boolean isStored(StoredFile file) {
+    if (catalog.has(file)) {
+      return damaged.size() == 0 || !damaged.contains(StoredFile.keyOf(file.name()));
+    }
+    catalog.copiesOf(file.name()).forEach(copy -> noteDamage(file.name(), copy));
+    return false;
+  }
+
+  private void noteDamage(String name, Copy copy) {
+    if (damaged.add(StoredFile.keyOf(name)) && damaged.size() <= MAX_WARNINGS) {
+      repository
+          .progress()
+          .note(
+              "warning: the repository's file %s is damaged; this backup stores again what it needs of it. Run 'trivet backup verify'"
+                  .formatted(copy.fileName(name)));
+    }
   }
 
   @Override
   public void write(MetadataFile file, byte[] payload) {
-    String name = StoredFile.of(file).name();
-    writeFile(name, seal(name, payload));
+    write(file, payload, new int[0]);
   }
 
   @Override
@@ -106,9 +128,34 @@ final class CatalogWriter implements ContentWriter {
 
   @Override
   public void write(MetadataFile file, byte[] payload, int[] cuts) {
-    if (!writeInFragments(StoredFile.of(file), payload, cuts)) {
-      write(file, payload);
+    StoredFile stored = StoredFile.of(file);
+    boolean hasRecipe;
+    if (isStored(stored)) {
+      hasRecipe = !catalog.hasCopy(stored);
+    } else {
+      hasRecipe = writeInFragments(stored, payload, cuts);
+      if (!hasRecipe) {
+        writeFile(stored.name(), seal(stored.name(), payload));
+      }
     }
+    writeMirror(stored.name(), hasRecipe ? withoutData(payload, cuts) : payload);
+  }
+
+  /** Data is stored once, as a fragment. Its zeros take almost no space in a compressed mirror. */
+  private static byte[] withoutData(byte[] chunk, int[] cuts) {
+    byte[] rows = chunk.clone();
+    for (int at = 0; at + 1 < cuts.length; at += 2) {
+      Arrays.fill(rows, cuts[at], cuts[at + 1], (byte) 0);
+    }
+    return rows;
+  }
+
+  private void writeMirror(String name, byte[] payload) {
+    byte[] frame = seal(name, payload);
+    lock.requireHeld();
+    repository.put(Mirror.of(name), frame);
+    catalog.addMirror(name, frame.length);
+    unpackedBytes.addAndGet(frame.length);
   }
 
   @Override
@@ -144,7 +191,7 @@ final class CatalogWriter implements ContentWriter {
   private ByteString storeFragment(byte[] bytes, List<PackFile.Frame> frames) {
     ByteString id = Fragments.idOf(repository.envelope(), bytes);
     StoredFile file = Fragments.fileOf(id, bytes.length);
-    if (!catalog.hasCopy(file) && newFragments.add(id)) {
+    if (!isStored(file) && newFragments.add(id)) {
       byte[] frame = seal(file.name(), bytes);
       if (belongsInPack(file)) {
         frames.add(new PackFile.Frame(id, UnsafeByteOperations.unsafeWrap(frame)));
@@ -212,7 +259,7 @@ final class CatalogWriter implements ContentWriter {
   public byte[] read(MetadataFile file) {
     return hasNewRecipes && !catalog.has(StoredFile.of(file))
         ? relisted().read(file)
-        : new CatalogReader(repository, catalog).read(file);
+        : new CatalogReader(repository, catalog, this::noteDamage).read(file);
   }
 
   /** A reader that knows all that was written before the first call. */
@@ -242,6 +289,7 @@ final class CatalogWriter implements ContentWriter {
     if (relisted != null) {
       relisted.close();
     }
+    damaged.close();
     newFragments.close();
     catalog.close();
   }

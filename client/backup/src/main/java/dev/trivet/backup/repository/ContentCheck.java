@@ -2,6 +2,7 @@ package dev.trivet.backup.repository;
 
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.Salvaged;
 import dev.trivet.backup.internal.SavedSection;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.internal.DiskMap;
@@ -40,6 +41,10 @@ final class ContentCheck implements AutoCloseable {
 
   private final DiskMap damagedFileNames = new DiskMap();
   private final DiskMap damagedPackIds = new DiskMap();
+
+  /** By hash: the size of each damaged part or chunk. */
+  private final DiskMap damagedMetadata = new DiskMap();
+
   private long expectedBytes;
   private long begunBytes;
 
@@ -82,14 +87,20 @@ final class ContentCheck implements AutoCloseable {
 
   private Problems checkPart(MetadataFile file) {
     var _ = checked.add(file.getHash());
-    SectionIndex part;
+    Problems found = Problems.NONE;
+    byte[] payload;
     try {
-      part = SavedSection.parsePart(reader.read(file));
+      payload = reader.read(StoredFile.of(file));
     } catch (TrivetException e) {
       addProblem(StoredFile.of(file), e);
-      return new Problems(1, String.valueOf(e.getMessage()));
+      found = new Problems(1, String.valueOf(e.getMessage()));
+      Salvaged mirrored = reader.salvage(file);
+      if (!mirrored.isIntact()) {
+        return found;
+      }
+      payload = mirrored.bytes().toByteArray();
     }
-    Problems found = checkListed(part);
+    found = found.plus(checkListed(SavedSection.parsePart(payload)));
     if (found.count() == 0) {
       var _ = intactParts.add(file.getHash());
     }
@@ -137,6 +148,9 @@ final class ContentCheck implements AutoCloseable {
 
   private void addProblem(StoredFile file, TrivetException failure) {
     Envelope.requireDamage(failure);
+    if (file.isMetadata()) {
+      damagedMetadata.put(StoredFile.keyOf(file.name()), DiskMap.bytes(file.sizeBytes()));
+    }
     problems.put(
         StoredFile.keyOf(file.name()),
         ByteString.copyFromUtf8(String.valueOf(failure.getMessage())));
@@ -159,10 +173,37 @@ final class ContentCheck implements AutoCloseable {
         });
   }
 
+  /** A damaged mirror is only a warning, because no restore needs it while its file is intact. */
+  void checkMirrors() {
+    Workers.drain(catalog.mirrors(), mirror -> checkMirror(StoredFile.nameOf(mirror.key())));
+    Workers.drain(catalog.recipes().fileNames(), this::checkMirror);
+  }
+
+  private void checkMirror(String name) {
+    byte[] frame = repository.get(Mirror.of(name));
+    try {
+      if (frame != null) {
+        var _ = repository.envelope().open(name, frame);
+      }
+    } catch (TrivetException e) {
+      Envelope.requireDamage(e);
+      repository
+          .progress()
+          .note("warning: the repository's file " + Mirror.of(name) + " is damaged");
+      var _ = damagedFileNames.add(ByteString.copyFromUtf8(Mirror.of(name)));
+    }
+  }
+
   /** A pack whose content is unknown is left to a prune, because no backup reuses it. */
   void deleteDamaged(RepositoryLock lock) {
     catalog.recipes().deleteDamaged(lock);
     Workers.drain(damagedFileNames, file -> repository.storage().delete(file.key().toStringUtf8()));
+    // Before the packs are replaced, which may have fragments that a mirror needs.
+    Workers.drain(
+        damagedMetadata,
+        file ->
+            replaceFromMirror(
+                new StoredFile(StoredFile.nameOf(file.key()), DiskMap.number(file.value())), lock));
     Workers.drain(
         damagedPackIds,
         pack -> {
@@ -178,6 +219,15 @@ final class ContentCheck implements AutoCloseable {
         });
   }
 
+  private void replaceFromMirror(StoredFile file, RepositoryLock lock) {
+    Salvaged salvaged = new CatalogReader(repository, catalog).salvage(file);
+    if (salvaged.isIntact()) {
+      lock.requireHeld();
+      var _ = repository.write(file, salvaged.bytes().toByteArray());
+      repository.storage().sync(file.name());
+    }
+  }
+
   long files() {
     return checked.size();
   }
@@ -189,7 +239,7 @@ final class ContentCheck implements AutoCloseable {
   @Override
   public void close() {
     catalog.close();
-    List.of(checked, problems, intactParts, damagedFileNames, damagedPackIds)
+    List.of(checked, problems, intactParts, damagedFileNames, damagedPackIds, damagedMetadata)
         .forEach(DiskMap::close);
   }
 }

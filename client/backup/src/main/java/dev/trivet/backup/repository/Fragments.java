@@ -2,6 +2,7 @@ package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.ContentWriter;
+import dev.trivet.internal.ByteRanges;
 import dev.trivet.proto.backup.internal.Recipe;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -107,6 +108,15 @@ final class Fragments {
    */
   static byte[] join(StoredFile file, Recipe recipe, Source source) {
     byte[] payload = new byte[(int) file.sizeBytes()];
+    fill(file, recipe, source, payload);
+    if (checksum(payload) != recipe.getCrc32C()) {
+      throw Envelope.damaged(file.name(), "fails the checksum of its recipe");
+    }
+    return payload;
+  }
+
+  /** Copies each fragment that the source delivers to its place in the payload. */
+  static void fill(StoredFile file, Recipe recipe, Source source, byte[] payload) {
     try {
       source.read(
           of(recipe),
@@ -120,10 +130,20 @@ final class Fragments {
     } catch (ArrayIndexOutOfBoundsException _) {
       throw Envelope.damaged(file.name(), "has a malformed recipe");
     }
-    if (checksum(payload) != recipe.getCrc32C()) {
-      throw Envelope.damaged(file.name(), "fails the checksum of its recipe");
+  }
+
+  /** The bytes of the payload that one of a recipe's fragments supplies. */
+  static List<ByteRanges.Range> rangesOf(Placed fragment, Recipe recipe) {
+    if (fragment.offset() >= 0) {
+      return List.of(
+          new ByteRanges.Range(fragment.offset(), fragment.offset() + fragment.file().sizeBytes()));
     }
-    return payload;
+    List<ByteRanges.Range> others =
+        of(recipe).stream()
+            .filter(each -> each.offset() >= 0)
+            .flatMap(each -> rangesOf(each, recipe).stream())
+            .toList();
+    return ByteRanges.upTo(sizeOf(recipe)).without(ByteRanges.of(others)).ranges();
   }
 
   private static void spread(byte[] rest, Recipe recipe, byte[] payload) {

@@ -59,6 +59,7 @@ final class Packs implements AutoCloseable {
   private final DiskMap tables = new DiskMap();
   private final DiskMap indexOfPack = new DiskMap();
   private final DiskMap deleted = new DiskMap();
+  private final DiskMap unreadable = new DiskMap();
 
   // Sets of the ids of index files.
   private final DiskMap readIndexes = new DiskMap();
@@ -101,6 +102,9 @@ final class Packs implements AutoCloseable {
             }
           } catch (TrivetException e) {
             Envelope.requireDamage(e);
+            if (unreadable.add(pack.key())) {
+              repository.progress().note("warning: " + e.getMessage());
+            }
           }
         });
   }
@@ -272,7 +276,16 @@ final class Packs implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(sizes, times, tables, indexOfPack, deleted, readIndexes, smallIndexes, staleIndexes)
+    List.of(
+            sizes,
+            times,
+            tables,
+            indexOfPack,
+            deleted,
+            unreadable,
+            readIndexes,
+            smallIndexes,
+            staleIndexes)
         .forEach(DiskMap::close);
   }
 }

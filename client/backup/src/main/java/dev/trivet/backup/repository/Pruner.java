@@ -7,6 +7,7 @@ import dev.trivet.proto.backup.PruneReport;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ public final class Pruner {
    */
   private static final Pattern LEFTOVER =
       Pattern.compile(
-          "((meta/[0-9a-f]{2}/[0-9a-f]{64}|data/[0-9a-f]{2}/[0-9a-f]{32}\\.[0-9]+)(-[0-9]+)?"
+          "(mirror/)?((meta/[0-9a-f]{2}/[0-9a-f]{64}|data/[0-9a-f]{2}/[0-9a-f]{32}\\.[0-9]+)(-[0-9]+)?"
               + "|(packs|index|recipes)/[0-9a-f]{2}/[0-9a-f]{32}|backups/[-0-9a-fTZ]{25})\\.[0-9]+\\.tmp");
 
   private final Repository repository;
@@ -36,7 +37,8 @@ public final class Pruner {
 
   /**
    * Waits for running backups, then prunes. The report names the remaining backups that are damaged
-   * or incomplete, and those that stay because of them.
+   * or incomplete, and those that stay because of them. While one of them lacks a file, no file is
+   * deleted but the summaries of the unwanted backups.
    *
    * @param unwanted backups to remove whatever the retention says; they may be damaged
    * @throws dev.trivet.errors.TrivetException REPOSITORY_DAMAGED, before anything is removed, if it
@@ -72,6 +74,10 @@ public final class Pruner {
             lastBackupMillis.accumulateAndGet(file.modifiedMillis(), Math::max);
           });
       PruneReport.Builder report = kept.select(retention, used);
+      if (report.getDamagedIdsCount() > 0) {
+        return keepFiles(report, unwanted, lock);
+      }
+      addUnusedMirrors(catalog, used, report, unused);
       catalog.forEachUnpacked(
           (name, copy) -> {
             if (!used.contains(name, copy)) {
@@ -83,7 +89,8 @@ public final class Pruner {
       PruneReport ofPacks = packs.plan(lastBackupMillis.get());
       if (lock != null) {
         repository.progress().expect(ofFiles.getRemovedBytes() + ofPacks.getRemovedBytes());
-        delete(report.getRemovedIdsList(), unused, lock);
+        deleteSummaries(report.getRemovedIdsList(), lock);
+        delete(unused, lock);
         ofPacks = packs.run(lock);
         PackPruner.unlessUnusable(
             repository,
@@ -95,6 +102,48 @@ public final class Pruner {
           .setRemovedBytes(ofFiles.getRemovedBytes() + ofPacks.getRemovedBytes())
           .build();
     }
+  }
+
+  /**
+   * What a backup lacks may be a file that has yet to be copied, and that names files which look
+   * unused. So only the summaries go that the caller has named.
+   */
+  private PruneReport keepFiles(
+      PruneReport.Builder plan, Set<String> unwanted, @Nullable RepositoryLock lock) {
+    Set<String> spared = new TreeSet<>(plan.getRemovedIdsList());
+    spared.removeAll(unwanted);
+    Set<String> kept = new TreeSet<>(spared);
+    kept.addAll(plan.getKeptIdsList());
+    spared.addAll(plan.getSparedIdsList());
+    plan.clearKeptIds().addAllKeptIds(kept).clearSparedIds().addAllSparedIds(spared);
+    plan.clearRemovedIds().addAllRemovedIds(new TreeSet<>(unwanted));
+    if (lock != null) {
+      deleteSummaries(plan.getRemovedIdsList(), lock);
+    }
+    return plan.build();
+  }
+
+  /** The mirrors of the summaries that this prune removes go together with these. */
+  private void addUnusedMirrors(
+      Catalog catalog, UsedContent used, PruneReport.Builder plan, DiskMap unused) {
+    for (DiskMap.Entry mirror : catalog.mirrors()) {
+      if (!used.containsKey(mirror.key())) {
+        unused.put(
+            ByteString.copyFromUtf8(Mirror.of(StoredFile.nameOf(mirror.key()))), mirror.value());
+      }
+    }
+    String summaries = Mirror.of(Repository.BACKUPS);
+    Set<String> leftOver = Repository.idsIn(storage, summaries);
+    plan.getKeptIdsList().forEach(leftOver::remove);
+    plan.getRemovedIdsList().forEach(leftOver::remove);
+    storage.list(
+        summaries,
+        file -> {
+          addIfLeftover(file, unused);
+          if (leftOver.contains(file.name().substring(file.name().lastIndexOf('/') + 1))) {
+            unused.put(ByteString.copyFromUtf8(file.name()), DiskMap.bytes(file.sizeBytes()));
+          }
+        });
   }
 
   private static void addIfLeftover(Storage.Entry file, DiskMap unused) {
@@ -113,15 +162,19 @@ public final class Pruner {
         .build();
   }
 
-  private void delete(List<String> backupIds, DiskMap files, RepositoryLock lock) {
+  private void deleteSummaries(List<String> backupIds, RepositoryLock lock) {
     lock.requireStored();
     for (String id : backupIds) {
       lock.requireHeld();
+      storage.delete(Mirror.of(Repository.BACKUPS + "/" + id));
       storage.delete(Repository.BACKUPS + "/" + id);
     }
     // After a power loss, no backup may come back without its files, and no copy may be gone whose
     // duplicate was deleted.
     storage.sync();
+  }
+
+  private void delete(DiskMap files, RepositoryLock lock) {
     Workers.drain(
         files,
         file -> {

@@ -1,5 +1,6 @@
 package dev.trivet.backup.repository;
 
+import com.google.common.collect.Iterables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class Recipes implements AutoCloseable {
   static final String DIRECTORY = "recipes";
 
-  private static final Pattern NAME = Pattern.compile("recipes/([0-9a-f]{2})/(\\1[0-9a-f]{30})");
+  private static final Pattern NAME =
+      Pattern.compile("(?:mirror/)?recipes/([0-9a-f]{2})/(\\1[0-9a-f]{30})");
   private static final int ID_BYTES = 16;
   private static final int FILE_BYTES = 256 << 10;
 
@@ -52,22 +54,27 @@ final class Recipes implements AutoCloseable {
     this.repository = repository;
   }
 
+  /** The id of a file of recipes or of its mirror; null for any other name. */
+  static @Nullable ByteString idOf(String name) {
+    Matcher matcher = NAME.matcher(name);
+    return matcher.matches() ? ByteString.fromHex(matcher.group(2)) : null;
+  }
+
   /** Reads the files that are not known yet, and passes foreign ones to {@code others}. */
   void list(Consumer<Storage.Entry> others) {
     AtomicBoolean isAnyGone = new AtomicBoolean();
     try (DiskMap listed = new DiskMap()) {
-      repository
-          .storage()
-          .list(
-              DIRECTORY,
-              file -> {
-                Matcher name = NAME.matcher(file.name());
-                if (!name.matches()) {
-                  others.accept(file);
-                } else if (files.add(ByteString.fromHex(name.group(2)))) {
-                  var _ = listed.add(ByteString.fromHex(name.group(2)));
-                }
-              });
+      Consumer<Storage.Entry> visitor =
+          file -> {
+            ByteString id = idOf(file.name());
+            if (id == null) {
+              others.accept(file);
+            } else if (files.add(id)) {
+              var _ = listed.add(id);
+            }
+          };
+      repository.storage().list(DIRECTORY, visitor);
+      repository.storage().list(Mirror.of(DIRECTORY), visitor);
       Workers.drain(listed, file -> isAnyGone.compareAndSet(false, !read(file.key())));
     }
     // A prune has replaced it, and wrote the replacement first.
@@ -79,18 +86,25 @@ final class Recipes implements AutoCloseable {
   /** Returns false if the file is gone. */
   private boolean read(ByteString id) {
     String name = StoredFile.name(DIRECTORY, id);
-    byte[] file = repository.get(name);
-    if (file == null) {
-      return false;
-    }
     RecipeList list;
     try {
-      list = Repository.parse(RecipeList.parser(), name, repository.envelope().open(name, file));
+      list =
+          repository
+              .mirror()
+              .read(
+                  name,
+                  file ->
+                      Repository.parse(
+                          RecipeList.parser(), name, repository.envelope().open(name, file)),
+                  _ -> true);
     } catch (TrivetException e) {
       Envelope.requireDamage(e);
       repository.progress().note("warning: " + e.getMessage());
       var _ = damagedFiles.add(id);
       return true;
+    }
+    if (list == null) {
+      return false;
     }
     RecipeList.Builder keys = RecipeList.newBuilder();
     for (Recipe recipe : list.getRecipesList()) {
@@ -98,7 +112,7 @@ final class Recipes implements AutoCloseable {
       var _ = byKey.update(recipe.getKey(), known -> with(known, recipe));
     }
     files.put(id, keys.build().toByteString());
-    if (file.length < FILE_BYTES / 2) {
+    if (list.getSerializedSize() < FILE_BYTES / 2) {
       var _ = smallFiles.add(id);
     }
     return true;
@@ -128,12 +142,9 @@ final class Recipes implements AutoCloseable {
         .toList();
   }
 
-  /** Throws REPOSITORY_DAMAGED if a listed file could not be read. */
-  void requireAllReadable() {
-    if (damagedFiles.size() > 0) {
-      throw Envelope.damaged(
-          StoredFile.name(DIRECTORY, damagedFiles.iterator().next().key()), "is damaged");
-    }
+  /** The names of the files that were listed, or whose mirrors were. */
+  Iterable<String> fileNames() {
+    return Iterables.transform(files, file -> StoredFile.name(DIRECTORY, file.key()));
   }
 
   /** It may stay in memory until {@link #flush}. {@link #of} does not find it. */
@@ -154,9 +165,11 @@ final class Recipes implements AutoCloseable {
     random.nextBytes(id);
     String name = StoredFile.name(DIRECTORY, ByteString.copyFrom(id));
     byte[] file = repository.envelope().seal(name, unwritten.build().toByteArray());
-    repository.put(name, file);
-    repository.storage().sync(name);
-    writtenBytes += file.length;
+    for (String target : List.of(name, Mirror.of(name))) {
+      repository.put(target, file);
+      repository.storage().sync(target);
+      writtenBytes += file.length;
+    }
     unwritten.clear();
     unwrittenBytes = 0;
   }
@@ -197,6 +210,7 @@ final class Recipes implements AutoCloseable {
 
   private void delete(ByteString id, RepositoryLock lock) {
     lock.requireHeld();
+    repository.storage().delete(Mirror.of(StoredFile.name(DIRECTORY, id)));
     repository.storage().delete(StoredFile.name(DIRECTORY, id));
   }
 

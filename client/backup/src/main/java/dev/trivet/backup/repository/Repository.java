@@ -44,7 +44,6 @@ public final class Repository {
   private static final int FORMAT_2_LEVEL = 7;
   private static final int FORMAT_3_LEVEL = 8;
 
-  private static final String CONFIG = "config";
   private static final String ID = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
 
   /**
@@ -60,14 +59,16 @@ public final class Repository {
   private final Envelope envelope;
   private final Options options;
 
-  /** Only ever raised. */
-  private volatile byte format;
+  private final Mirror mirror = new Mirror(this);
+
+  /** The frame of the file "config". Its format is only ever raised. */
+  private volatile byte[] config;
 
   /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
   @GuardedBy("this") private @Nullable Catalog lastCatalog;
 
-  private Repository(Storage storage, Envelope envelope, Options options, byte format) {
-    this.format = format;
+  private Repository(Storage storage, Envelope envelope, Options options, byte[] config) {
+    this.config = config;
     this.storage = storage;
     this.envelope = envelope;
     this.options = options;
@@ -79,17 +80,15 @@ public final class Repository {
    * @throws TrivetException BACKUP_NOT_FOUND, REPOSITORY_KEY
    */
   public static Repository open(Storage storage, Options options) {
-    byte[] file = config(storage);
+    byte[] file = ConfigFile.read(storage, options.progress());
     if (file == null) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("no backup repository at " + storage.location());
     }
     RepositoryConfig config =
-        parse(RepositoryConfig.parser(), CONFIG, Envelope.PLAIN.open(CONFIG, file));
+        parse(
+            RepositoryConfig.parser(), ConfigFile.NAME, Envelope.PLAIN.open(ConfigFile.NAME, file));
     return new Repository(
-        storage,
-        new Envelope(RepositoryKey.of(config, options.passphrase())),
-        options,
-        Envelope.formatOf(file));
+        storage, new Envelope(RepositoryKey.of(config, options.passphrase())), options, file);
   }
 
   /** Opens a repository, and creates it first if there is none. */
@@ -105,7 +104,7 @@ public final class Repository {
   }
 
   private static Repository openOrCreate(Storage storage, Options options, byte format) {
-    if (config(storage) == null) {
+    if (!ConfigFile.isOfRepository(storage)) {
       String passphrase = options.passphrase();
       RepositoryConfig config =
           passphrase == null
@@ -113,34 +112,14 @@ public final class Repository {
               : RepositoryKey.newConfig(passphrase);
       // Two first backups must not choose different salts.
       try (var _ = RepositoryLock.exclusive(storage, options.lockWait(), options.progress())) {
-        if (config(storage) == null) {
-          storage.put(CONFIG, Envelope.PLAIN.seal(format, CONFIG, config.toByteArray()));
+        if (!ConfigFile.isOfRepository(storage)) {
+          storage.put(
+              ConfigFile.NAME, Envelope.PLAIN.seal(format, ConfigFile.NAME, config.toByteArray()));
           storage.sync();
         }
       }
     }
     return open(storage, options);
-  }
-
-  /** Null only if the storage has none of a repository's other files either. */
-  private static byte @Nullable [] config(Storage storage) {
-    byte[] file = storage.get(CONFIG);
-    if (file != null) {
-      return file;
-    }
-    Set<String> found = new TreeSet<>();
-    for (String directory :
-        List.of(BACKUPS, StoredFile.METADATA, StoredFile.DATA, PackFile.DIRECTORY)) {
-      storage.list(directory, _ -> found.add(directory));
-    }
-    // Another command may have created the repository meanwhile.
-    file = found.isEmpty() ? null : storage.get(CONFIG);
-    if (file == null && !found.isEmpty()) {
-      throw ErrorCode.REPOSITORY_DAMAGED.exception(
-          "%s has files in %s but no file 'config': it is incomplete, or not a repository"
-              .formatted(storage.location(), String.join(" and ", found)));
-    }
-    return file;
   }
 
   /** Raises a repository of format 1 to format 2. Only the file "config" changes. */
@@ -159,16 +138,14 @@ public final class Repository {
   }
 
   private void upgradeTo(byte newer, String lastRejectingVersion) {
-    if (format >= newer) {
+    if (format() >= newer) {
       return;
     }
-    byte[] file = storage.get(CONFIG);
-    if (file == null) {
-      throw Envelope.damaged(CONFIG, "is missing");
-    }
-    storage.put(CONFIG, Envelope.PLAIN.seal(newer, CONFIG, Envelope.PLAIN.open(CONFIG, file)));
-    storage.sync(CONFIG);
-    format = newer;
+    String name = ConfigFile.NAME;
+    byte[] raised = Envelope.PLAIN.seal(newer, name, Envelope.PLAIN.open(name, config));
+    storage.put(name, raised);
+    storage.sync(name);
+    config = raised;
     progress()
         .note(
             "the repository now has format %d, which versions up to %s cannot open"
@@ -177,11 +154,29 @@ public final class Repository {
 
   /** Or a later one. */
   boolean hasFormat2() {
-    return format >= Envelope.FORMAT_2;
+    return format() >= Envelope.FORMAT_2;
   }
 
   boolean hasFormat3() {
-    return format >= Envelope.FORMAT_3;
+    return format() >= Envelope.FORMAT_3;
+  }
+
+  private byte format() {
+    return Envelope.formatOf(config);
+  }
+
+  Mirror mirror() {
+    return mirror;
+  }
+
+  /**
+   * Writes the mirrors that the config, summaries, roots and recipes lack, and replaces from their
+   * mirrors those that are missing or were found damaged.
+   */
+  @Internal
+  public void repairMirror(RepositoryLock lock) {
+    ConfigFile.repair(storage, config);
+    mirror.repair(lock);
   }
 
   Envelope envelope() {
@@ -228,15 +223,35 @@ public final class Repository {
 
   /** The ids of all backups, sorted. */
   public List<String> backupIds() {
+    Set<String> ids = idsIn(storage, BACKUPS);
+    for (String id : idsIn(storage, Mirror.of(BACKUPS))) {
+      if (!ids.contains(id)) {
+        String name = BACKUPS + "/" + id;
+        BackupSummary mirrored = mirror.readOrNull(Mirror.of(name), file -> summaryIn(name, file));
+        if (mirrored != null && isUnpruned(mirrored)) {
+          ids.add(id);
+        }
+      }
+    }
+    return List.copyOf(ids);
+  }
+
+  /** The ids of the summaries in a directory, sorted. */
+  static Set<String> idsIn(Storage storage, String directory) {
     Set<String> ids = new TreeSet<>();
     storage.list(
-        BACKUPS,
+        directory,
         entry -> {
-          if (entry.name().matches(BACKUPS + "/" + ID)) {
-            ids.add(entry.name().substring(BACKUPS.length() + 1));
+          if (entry.name().matches(directory + "/" + ID)) {
+            ids.add(entry.name().substring(directory.length() + 1));
           }
         });
-    return List.copyOf(ids);
+    return ids;
+  }
+
+  /** A prune of version 0.5 leaves the mirror of a summary, but deletes the backup's root. */
+  private boolean isUnpruned(BackupSummary backup) {
+    return exists(StoredFile.of(backup.getIndex()).name());
   }
 
   /** All backups, oldest first. */
@@ -271,10 +286,15 @@ public final class Repository {
   /** Throws BACKUP_NOT_FOUND if there is no such backup. */
   public BackupSummary summary(String id) {
     String name = BACKUPS + "/" + id;
-    byte[] file = id.matches(ID) ? storage.get(name) : null;
-    if (file == null) {
+    BackupSummary backup =
+        id.matches(ID) ? mirror.read(name, file -> summaryIn(name, file), this::isUnpruned) : null;
+    if (backup == null) {
       throw notFound(id);
     }
+    return backup;
+  }
+
+  private BackupSummary summaryIn(String name, byte[] file) {
     return parse(BackupSummary.parser(), name, envelope.open(name, file));
   }
 
@@ -285,12 +305,12 @@ public final class Repository {
   /** Reads the root of a backup's index, which is never compressed and so needs no listing. */
   public SavedIndex openIndex(BackupSummary backup) {
     StoredFile file = StoredFile.of(backup.getIndex());
-    byte[] frame = get(file.name());
-    if (frame == null) {
+    byte[] payload = mirror.read(file.name(), frame -> payloadOf(file, frame), _ -> true);
+    if (payload == null) {
       throw Envelope.damaged(file.name(), "is missing");
     }
     try {
-      return SavedIndex.parse(payloadOf(file, frame));
+      return SavedIndex.parse(payload);
     } catch (IOException _) {
       throw Envelope.damaged(file.name(), "cannot be parsed");
     }
@@ -364,11 +384,14 @@ public final class Repository {
     if (payload.length != file.sizeBytes()) {
       throw Envelope.damaged(file.name(), "has the wrong size");
     }
-    if (file.name().startsWith(StoredFile.METADATA)
-        && !StoredFile.of(describe(payload)).equals(file)) {
+    if (file.isMetadata() && !StoredFile.of(describe(payload)).equals(file)) {
       throw Envelope.damaged(file.name(), "does not match its hash");
     }
     return payload;
+  }
+
+  boolean exists(String name) {
+    return storage.get(name, 0, 1) != null;
   }
 
   /** As in {@link Storage}, within the bandwidth limit. */
@@ -408,7 +431,7 @@ public final class Repository {
     storage.sync();
     lock.requireStored();
     // The format stops an older prune that read "config" before an upgrade and then waited.
-    storage.put(name, envelope.seal(format, name, backup.toByteArray()));
+    storage.put(name, envelope.seal(format(), name, backup.toByteArray()));
     try {
       lock.requireStored();
     } catch (TrivetException lost) {

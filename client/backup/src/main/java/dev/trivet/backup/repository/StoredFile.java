@@ -32,6 +32,10 @@ public record StoredFile(String name, long sizeBytes) {
     return new StoredFile(name(METADATA, file.getHash()), file.getSizeBytes());
   }
 
+  boolean isMetadata() {
+    return name.startsWith(METADATA);
+  }
+
   /** In the order of their bytes. */
   public static List<StoredFile> piecesOf(ExtentSize extent) {
     List<StoredFile> pieces = new ArrayList<>();

@@ -65,10 +65,6 @@ final class UsedContent implements AutoCloseable {
     for (StoredFile file : StoredFile.eachOf(part)) {
       isIntact &= addContent(file);
     }
-    if (!isIntact) {
-      // The fragments that a damaged file names would look unused.
-      catalog.recipes().requireAllReadable();
-    }
     return isIntact;
   }
 

@@ -9,6 +9,7 @@ import dev.trivet.proto.backup.VerifyReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks that the files of backups exist and are intact. A file that several share is read once.
@@ -22,7 +23,7 @@ public final class Verifier {
     FULL,
     /**
      * Also deletes the damaged files, so that the next backup stores them again. A pack's intact
-     * extents are kept. This waits for a prune.
+     * extents are kept, and a file whose mirror is intact is replaced. This waits for a prune.
      */
     DELETE_DAMAGED
   }
@@ -56,9 +57,11 @@ public final class Verifier {
       }
       if (mode != Mode.QUICK) {
         check.checkPackTables();
+        check.checkMirrors();
       }
       if (lock != null) {
         check.deleteDamaged(lock);
+        repository.repairMirror(lock);
       }
       Set<String> remaining = Set.copyOf(repository.backupIds());
       results.removeIf(result -> !remaining.contains(result.getId()));
@@ -78,6 +81,9 @@ public final class Verifier {
       result.setLostTotal(backup.getLostTotal());
       index = repository.openIndex(backup);
       check.expect(backup.getSizeBytes());
+      Stream.of(Repository.BACKUPS + "/" + id, StoredFile.of(backup.getIndex()).name())
+          .flatMap(name -> Stream.ofNullable(repository.mirror().problemOf(name)))
+          .forEach(result::addProblems);
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.REPOSITORY_DAMAGED && e.code() != ErrorCode.BACKUP_NOT_FOUND) {
         throw e;

@@ -140,7 +140,17 @@ public final class DirectoryStorage implements Storage {
   public void sync() {
     try {
       sync(root);
-      for (String name : List.of("backups", "meta", "data", "packs", "index", "recipes")) {
+      for (String name :
+          List.of(
+              "backups",
+              "meta",
+              "data",
+              "packs",
+              "index",
+              "recipes",
+              "mirror",
+              "mirror/meta",
+              "mirror/recipes")) {
         Path directory = root.resolve(name);
         if (Files.isDirectory(directory)) {
           try (DirectoryStream<Path> shards =

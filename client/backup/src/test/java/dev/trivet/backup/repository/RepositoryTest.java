@@ -183,8 +183,8 @@ final class RepositoryTest {
               () -> new Pruner(repository(failing)).prune(LAST_ONE, Set.of()));
 
       assertThat(stopped != null)
-          .as("two summaries, two indexes and two extents go")
-          .isEqualTo(stop < 6);
+          .as("two summaries with their mirrors, two indexes and two extents go")
+          .isEqualTo(stop < 8);
       assertThat(intact(repository)).isEqualTo(repository.backupIds()).contains(last);
       var _ = new Pruner(repository).prune(LAST_ONE, Set.of());
       assertThat(intact(repository)).containsExactly(last);
@@ -282,10 +282,17 @@ final class RepositoryTest {
     PruneReport report = new Pruner(repository).prune(retention, Set.of());
 
     assertThat(report).isEqualTo(preview);
-    assertThat(report.getRemovedIdsList()).containsExactly(replaced);
+    assertThat(report.getRemovedIdsList()).isEmpty();
     assertThat(report.getDamagedIdsList()).containsExactly(lacking, truncated);
-    assertThat(report.getSparedIdsList()).containsExactly(intact, lacking);
-    assertThat(intact(repository)).containsExactly(intact);
+    assertThat(report.getSparedIdsList()).containsExactly(replaced, intact, lacking);
+    assertThat(intact(repository)).containsExactly(replaced, intact);
+
+    Set<String> files = repository.files().keySet();
+    report = new Pruner(repository).prune(retention, Set.of(lacking));
+
+    assertThat(report.getRemovedIdsList()).containsExactly(lacking);
+    assertThat(repository.backupIds()).containsExactly(replaced, intact, truncated);
+    assertThat(repository.files().keySet()).isEqualTo(files);
 
     String later = backUp(repository, 5, 5);
     report = new Pruner(repository).prune(retention, Set.of());

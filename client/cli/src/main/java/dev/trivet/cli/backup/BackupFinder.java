@@ -132,6 +132,13 @@ final class BackupFinder {
     return last;
   }
 
+  /** The same for a bucket or the keys that go to a directory, so any cluster's backup suits. */
+  BackupSummary toExport(String argument, Target target) {
+    return target.equals(Target.EVERYTHING)
+        ? with(argument, "keys", _ -> true)
+        : toRestore(argument, target);
+  }
+
   /**
    * The named backup, or else the newest that has all paths. Directories that have no files count
    * as missing if an earlier backup has files there.

@@ -1,5 +1,8 @@
 package dev.trivet.cli.backup;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.trivet.backup.LocalExport;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
@@ -35,7 +38,8 @@ import picocli.CommandLine.Parameters;
         "Restore everything into a new cluster; or one volume or bucket, or single files, into any.",
     footer = {
       "Only --overwrite replaces data. Repeat an interrupted restore to continue; with --path, add",
-      "--skip-existing or --overwrite. Exits with 7 if the backup lacks data. -o value prints its ID.",
+      "--skip-existing or --overwrite. -o value prints the backup's ID. What is lost is listed; the exit",
+      "code is then 8 for a damaged backup, and 7 for an incomplete one or if nothing was restored.",
       "Example: trivet backup restore --repo /mnt/backups --volume db --as db-restored"
     })
 final class BackupRestoreCommand implements Callable<Integer> {
@@ -71,13 +75,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
   public Integer call() {
     RestoreTransfer.Target target = target();
     boolean hasPaths = !files.paths().isEmpty();
-    if (hasPaths && (volume == null || isCancel)) {
+    files.requireSuitable(target.kind());
+    if (hasPaths && isCancel) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          isCancel
-              ? "a restore of paths reserves nothing, so there is nothing to --cancel"
-              : "--path needs --volume; for single blobs, restore their bucket with --as and copy them");
+          "a restore of paths reserves nothing, so there is nothing to --cancel");
     }
-    if (bump.count() != 0 && !target.equals(RestoreTransfer.Target.EVERYTHING)) {
+    boolean isEverything = target.equals(RestoreTransfer.Target.EVERYTHING) && !hasPaths;
+    if (bump.count() != 0 && !isEverything) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--bump-revision is for a restore of everything; a volume or bucket has no keys");
     }
@@ -96,7 +100,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         return 0;
       }
       output.show(() -> report, () -> List.of(report.getBackupId()), () -> print(report, target));
-      if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
+      if (isEverything) {
         bump.warnIfAbsent(output);
         hintAtDefinitions(repository.summary(report.getBackupId()));
       }
@@ -105,6 +109,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             "%d S3 access keys do not work until the nodes have the secret file of the old cluster"
                 .formatted(report.getUnusableAccessKeys()));
       }
+      RestoreLosses.requireNoDamage(report, output::hint);
       requireComplete(report, repository);
       return 0;
     }
@@ -140,7 +145,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
               target.equals(RestoreTransfer.Target.EVERYTHING)
                   || (each.getKind() == target.kind()
                       && each.getName().equals(target.sourceName())));
-      return transfer.run(bump.count());
+      return transfer.runDespiteDamage(bump.count());
     } catch (TrivetException e) {
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
         throw e;
@@ -158,6 +163,25 @@ final class BackupRestoreCommand implements Callable<Integer> {
   }
 
   private RestoreReport restorePaths(Repository repository, RestoreTransfer.Target target) {
+    try {
+      return volume == null ? export(repository, target) : restoreFiles(repository, target);
+    } catch (TrivetException e) {
+      String elsewhere =
+          "restore elsewhere with " + (volume == null ? "" : "--as VOLUME or ") + "--to DIR";
+      throw switch (e.code()) {
+        case ENTRY_EXISTS ->
+            new CommandFailure(e, "add --overwrite or --skip-existing, or " + elsewhere);
+        case NOT_A_DIRECTORY, IS_A_DIRECTORY ->
+            new CommandFailure(e, "move it away, or " + elsewhere);
+        case VOLUME_IN_USE ->
+            new CommandFailure(e, "restore through the mount with --to MOUNTPOINT, or unmount it");
+        case LOCAL_IO -> new CommandFailure(e, "check that directory's permissions and free space");
+        default -> e;
+      };
+    }
+  }
+
+  private RestoreReport restoreFiles(Repository repository, RestoreTransfer.Target target) {
     try (PathRestore restore =
         new PathRestore(repository, target.sourceName(), files.paths(), files.existing())) {
       Path directory = files.directory();
@@ -172,18 +196,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
             new BackupFinder(repository, client.cluster().status().getClusterId());
         return restore.intoVolume(finder.withPaths(id, target, restore), client, target.name());
       }
-    } catch (TrivetException e) {
-      String elsewhere = "restore elsewhere with --as VOLUME or --to DIR";
-      throw switch (e.code()) {
-        case ENTRY_EXISTS ->
-            new CommandFailure(e, "add --overwrite or --skip-existing, or " + elsewhere);
-        case NOT_A_DIRECTORY, IS_A_DIRECTORY ->
-            new CommandFailure(e, "move it away, or " + elsewhere);
-        case VOLUME_IN_USE ->
-            new CommandFailure(e, "restore through the mount with --to MOUNTPOINT, or unmount it");
-        case LOCAL_IO -> new CommandFailure(e, "check that directory's permissions and free space");
-        default -> e;
-      };
+    }
+  }
+
+  /** Writes a bucket's blobs, or else the keys. */
+  private RestoreReport export(Repository repository, RestoreTransfer.Target target) {
+    BackupSummary backup = BackupFinder.ofOptionalCluster(repository, connection, id).toExport(id, target);
+    try (LocalExport export =
+        new LocalExport(repository, backup, requireNonNull(files.directory()), files.existing())) {
+      return bucket == null ? export.keys() : export.blobs(target.sourceName(), files.paths());
     }
   }
 
@@ -229,9 +250,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
     if (!files.paths().isEmpty()) {
       Path directory = files.directory();
       output.line(
-          "restored %d files from backup %s to %s%s"
+          "restored %d %s from backup %s to %s%s"
               .formatted(
                   report.getRestoredFiles(),
+                  volume != null ? "files" : bucket != null ? "blobs" : "keys",
                   report.getBackupId(),
                   directory == null ? "volume " + target.name() : directory.toAbsolutePath(),
                   report.getKeptFiles() == 0

@@ -3,42 +3,72 @@ package dev.trivet.cli.backup;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.cli.internal.backup.RepositoryOptions;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.Section;
 import dev.trivet.settings.OfOneCommand;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for restoring single files and directories. */
+/**
+ * The options for restoring single files and directories, and for writing data to a local
+ * directory.
+ */
 final class PathOptions implements OfOneCommand {
   @Option(
       names = "--path",
       paramLabel = "PATH",
-      description = "Restore only this file or directory of the volume. May be repeated.")
+      description =
+          "Restore only this file or directory of the volume, or with --to of the bucket. May be repeated.")
   private @Nullable List<String> paths;
 
   @Option(
       names = "--to",
       paramLabel = "DIR",
-      description = "Restore the paths below this local directory. Needs no cluster.")
+      description = "Write the files, blobs or keys below this local directory. Needs no cluster.")
   private @Nullable String directory;
 
-  @Option(names = "--overwrite", description = "With --path: replace files that exist.")
+  @Option(names = "--keys", description = "With --to: write each key's value to a file.")
+  private boolean wantsKeys;
+
+  @Option(names = "--overwrite", description = "With --path or --to: replace files that exist.")
   private boolean overwrites;
 
-  @Option(names = "--skip-existing", description = "With --path: keep files that exist.")
+  @Option(names = "--skip-existing", description = "With --path or --to: keep files that exist.")
   private boolean skipsExisting;
 
-  /** Empty if whole volumes or buckets are to be restored. */
+  /** Empty if whole volumes or buckets are to be restored into a cluster. */
   List<String> paths() {
     if (paths != null && !paths.isEmpty()) {
       return paths;
     }
-    if (directory != null || overwrites || skipsExisting) {
+    if (directory == null && (overwrites || skipsExisting)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--to, --overwrite and --skip-existing need --path; '--path /' is all files of the volume");
+          "--overwrite and --skip-existing need --path or --to; '--path /' is all files of the volume");
     }
-    return List.of();
+    return directory == null ? List.of() : List.of("/");
+  }
+
+  /** Throws INVALID_ARGUMENT unless the options suit what is restored. */
+  void requireSuitable(Section.Kind kind) {
+    boolean hasPaths = paths != null && !paths.isEmpty();
+    if (wantsKeys && (kind != Section.Kind.CLUSTER || hasPaths || directory == null)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--keys needs --to, and takes no --volume, --bucket or --path");
+    }
+    if (!wantsKeys && kind == Section.Kind.CLUSTER && !paths().isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          hasPaths
+              ? "--path needs --volume or --bucket"
+              : "--to needs --volume, --bucket or --keys");
+    }
+    if (kind == Section.Kind.BUCKET && hasPaths && directory == null) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "single blobs need --to; 'trivet blob cp' then copies them into a bucket");
+    }
+    if (hasPaths && paths().stream().anyMatch(String::isEmpty)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--path must be a path, but is empty");
+    }
   }
 
   /** Null if the target is a volume. */

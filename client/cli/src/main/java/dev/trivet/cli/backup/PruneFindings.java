@@ -25,23 +25,23 @@ final class PruneFindings {
         .forEach(
             id ->
                 output.hint(
-                    "backup " + id + " stays, because a later one is damaged or incomplete"));
+                    "backup " + id + " stays, because another one is damaged or incomplete"));
   }
 
-  /** Fails if the rules count a damaged backup, or if a flawed one kept them from being applied. */
+  /**
+   * Fails if a remaining backup is damaged, or if an incomplete one kept the rules from being
+   * applied.
+   */
   static void requireNone(PruneReport report, Retention retention) {
-    if (retention.keepsAll()) {
-      return;
-    }
     if (report.getDamagedIdsCount() > 0) {
       throw new CommandFailure(
           ErrorCode.REPOSITORY_DAMAGED.exception(
-              "%d of the %d remaining backups are damaged; no backup was removed in their favor"
+              "%d of the %d remaining backups are damaged, so only backups that were named are removed, and no space is freed"
                   .formatted(report.getDamagedIdsCount(), report.getKeptIdsCount())),
-          "run 'trivet backup verify' and make a new backup; 'trivet backup prune ID' removes one"
-              + " that stays damaged");
+          "put the missing files back, or run 'trivet backup verify' and make a new backup;"
+              + " 'trivet backup prune ID' removes one that stays damaged");
     }
-    if (report.getSparedIdsCount() > 0) {
+    if (!retention.keepsAll() && report.getSparedIdsCount() > 0) {
       throw new CommandFailure(
           ErrorCode.CHECK_FAILED.exception(
               "%d more backups remain than the rules keep, because later ones are incomplete"

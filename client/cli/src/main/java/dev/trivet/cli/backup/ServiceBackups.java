@@ -1,5 +1,6 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.errors.TrivetException;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
@@ -38,6 +39,7 @@ public final class ServiceBackups implements Backups {
 
   private final Repository repository;
   private final BackupFinder finder;
+  private RestoreReport ofPaths = RestoreReport.getDefaultInstance();
 
   /** The cluster is the ID of the one to restore into. */
   public ServiceBackups(Repository repository, String cluster) {
@@ -66,7 +68,8 @@ public final class ServiceBackups implements Backups {
     finder.warnOfEmptied(backup, _ -> true);
     RestoreReport report =
         new RestoreTransfer(client, repository, backup, RestoreTransfer.Target.EVERYTHING)
-            .run(revisionBump);
+            .runDespiteDamage(revisionBump);
+    report.getDamageList().forEach(repository.progress()::note);
     LostData.lines(report.getLostNamesList(), report.getLostTotal())
         .forEach(repository.progress()::note);
     return report;
@@ -144,9 +147,14 @@ public final class ServiceBackups implements Backups {
 
   @Override
   public void restoreVolume(TrivetClient client, String id, String volume, String newName) {
-    RestoreReport report =
-        new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName))
-            .run();
+    RestoreReport report;
+    try {
+      report = new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName)).run();
+    } catch (TrivetException e) {
+      throw e.code() == ErrorCode.REPOSITORY_DAMAGED
+          ? new CommandFailure(e, "name a backup that 'trivet backup verify' finds intact, or restore the intact files with --path /")
+          : e;
+    }
     repository
         .progress()
         .note(
@@ -161,9 +169,19 @@ public final class ServiceBackups implements Backups {
       repository
           .progress()
           .note("restored %d files of %s".formatted(report.getRestoredFiles(), volume));
-      report
-          .getLostNamesList()
-          .forEach(name -> repository.progress().note("warning: the backup lacks " + name));
+      ofPaths = report;
+    }
+  }
+
+  /** Lists what {@link #restorePaths} has left out, and then fails. Call it once the services run. */
+  public void requireNoLostFiles() {
+    RestoreLosses.requireNoDamage(ofPaths, repository.progress()::note);
+    if (ofPaths.getLostTotal() > 0) {
+      LostData.lines(ofPaths.getLostNamesList(), ofPaths.getLostTotal()).forEach(repository.progress()::note);
+      throw new CommandFailure(
+          ErrorCode.DATA_LOST.exception(
+              "backup %s is incomplete: it lacks what is listed as lost; the rest is restored".formatted(ofPaths.getBackupId())),
+          "restore that from an earlier backup, or replace it");
     }
   }
 

@@ -63,27 +63,30 @@ final class SwarmRestoreCommand implements Callable<Integer> {
     try (Session session = swarm.open(output, login, /* isDryRun= */ false);
         ClusterConnection cluster = ClusterConnection.loggedIn(session.internal())) {
       SwarmSession internal = session.internal();
-      ServiceRestore.Result result =
-          backup.isBlank()
-              ? restore(internal, cluster, localSource())
-              : repository.use(
-                  internal,
-                  cluster,
-                  output,
-                  backups ->
-                      restore(
-                          internal,
-                          cluster,
-                          new ServiceRestore.Backup(backups, backup.strip(), paths)));
-      Json json =
-          Json.object()
-              .put("source", result.source())
-              .put("volumes", result.volumes())
-              .put("services", result.services())
-              .put("trashed", result.trashed().stream().map(VolumeRecord::getName).toList());
-      output.show(() -> SwarmOptions.message(json), result::volumes, () -> print(result));
-      return 0;
+      if (backup.isBlank()) {
+        show(restore(internal, cluster, localSource()));
+        return 0;
+      }
+      return repository.use(
+          internal,
+          cluster,
+          output,
+          backups -> {
+            show(restore(internal, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
+            backups.requireNoLostFiles();
+            return 0;
+          });
     }
+  }
+
+  private void show(ServiceRestore.Result result) {
+    Json json =
+        Json.object()
+            .put("source", result.source())
+            .put("volumes", result.volumes())
+            .put("services", result.services())
+            .put("trashed", result.trashed().stream().map(VolumeRecord::getName).toList());
+    output.show(() -> SwarmOptions.message(json), result::volumes, () -> print(result));
   }
 
   private ServiceRestore.Source localSource() {

@@ -209,7 +209,17 @@ public final class SftpStorage implements Storage {
   @Override
   public void sync() {
     List<String> directories = new ArrayList<>(List.of("..", "."));
-    for (String name : List.of("backups", "meta", "data", "packs", "index", "recipes")) {
+    for (String name :
+        List.of(
+            "backups",
+            "meta",
+            "data",
+            "packs",
+            "index",
+            "recipes",
+            "mirror",
+            "mirror/meta",
+            "mirror/recipes")) {
       directories.add(name);
       directories.addAll(subdirectories(name, _ -> {}));
     }

@@ -23,8 +23,12 @@ import java.util.function.Function;
  * and their rows can be looked up by it. Only a few chunks are in memory. Not thread-safe.
  */
 public final class ChunkReader implements AutoCloseable {
+  /** The table of the one row that stands for a chunk which cannot be read. */
+  public static final String GAP = "(gap)";
+
   /** The tables that have spans. The volume's own row has no key, and counts as number 0. */
-  public static final List<String> TABLES = List.of("inode", "dentry", "slice", "xattr", "volume");
+  public static final List<String> TABLES =
+      List.of("inode", "dentry", "slice", "xattr", "volume", GAP);
 
   private static final int CACHED_CHUNKS = 32;
 

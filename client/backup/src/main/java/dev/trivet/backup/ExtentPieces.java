@@ -1,0 +1,60 @@
+package dev.trivet.backup;
+
+import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.Salvaged;
+import dev.trivet.backup.repository.Progress;
+import dev.trivet.backup.repository.StoredFile;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.ExtentSize;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+
+/** Reads ranges of a backup's extents, and keeps the last few pieces. Not thread-safe. */
+final class ExtentPieces {
+  private static final int CACHED_PIECES = 8;
+
+  /** Receives bytes, and their offset in the range that is read. */
+  interface Sink {
+    void accept(long offset, ByteString bytes);
+  }
+
+  private record Key(ExtentSize extent, int number) {}
+
+  private final Salvage salvage;
+  private final Progress progress;
+  private final SequencedMap<Key, Salvaged> recent = new LinkedHashMap<>();
+
+  ExtentPieces(Salvage salvage, Progress progress) {
+    this.salvage = salvage;
+    this.progress = progress;
+  }
+
+  /** Passes the bytes on in order. Throws REPOSITORY_DAMAGED before the first that is lost. */
+  void read(ExtentSize extent, long start, long length, Sink sink) {
+    if (start + length > extent.getSizeBytes()) {
+      throw ErrorCode.REPOSITORY_DAMAGED.exception(
+          "the backup refers to data that its index does not list");
+    }
+    for (long done = 0; done < length; ) {
+      Salvaged piece = piece(new Key(extent, (int) ((start + done) / StoredFile.PIECE_BYTES)));
+      int from = (int) ((start + done) % StoredFile.PIECE_BYTES);
+      int count = (int) Math.min(piece.bytes().size() - from, length - done);
+      if (piece.lost().overlaps(from, count)) {
+        throw ErrorCode.REPOSITORY_DAMAGED.exception(piece.problem());
+      }
+      sink.accept(done, piece.bytes().substring(from, from + count));
+      progress.advance(count);
+      done += count;
+    }
+  }
+
+  private Salvaged piece(Key wanted) {
+    Salvaged cached = recent.get(wanted);
+    Salvaged piece = cached == null ? salvage.piece(wanted.extent(), wanted.number()) : cached;
+    recent.putLast(wanted, piece);
+    if (recent.size() > CACHED_PIECES) {
+      recent.pollFirstEntry();
+    }
+    return piece;
+  }
+}
