@@ -127,10 +127,13 @@ final class DamageSweepTest {
   }
 
   @Test
-  void aDamagedFileCostsExactlyTheDataInIt() throws IOException {
+  void aDamagedFileCostsExactlyTheDataInIt() throws Exception {
     storage.files.clear();
     Repository.Options options = new NotedProgress().options(null);
-    Map<String, Map<String, ByteString>> expected = makeThreeBackups(options);
+    Map<String, Map<String, ByteString>> expected;
+    try (BackupNode source = new BackupNode(directory.resolve("source"))) {
+      expected = makeThreeBackups(source, options);
+    }
     Map<String, byte[]> intact = Map.copyOf(storage.files);
     Set<String> everLost = new TreeSet<>();
     assertThat(
@@ -174,7 +177,7 @@ final class DamageSweepTest {
             "blob photos/large",
             "blob photos/parts",
             "blob photos/inline",
-            "file docs:/inline/0",
+            "file notes:/inline/0",
             "file docs:/shared/0")
         .noneMatch(name -> name.startsWith("key ") || name.contains("tiny"));
   }
@@ -220,16 +223,16 @@ final class DamageSweepTest {
   }
 
   /** Returns the items of each, by its id. */
-  private Map<String, Map<String, ByteString>> makeThreeBackups(Repository.Options options)
+  private Map<String, Map<String, ByteString>> makeThreeBackups(BackupNode source, Repository.Options options)
       throws IOException {
     Map<String, Map<String, ByteString>> expected = new LinkedHashMap<>();
-    SampleItems sample = new SampleItems(node, directory);
+    SampleItems sample = new SampleItems(source, directory);
     Runnable backUp =
         () -> {
-          last = BackupTransfer.run(node.client, storage, options).getId();
+          last = BackupTransfer.run(source.client, storage, options).getId();
           expected.put(last, new TreeMap<>(sample.items));
         };
-    node.client.blobs().createBucket("photos");
+    source.client.blobs().createBucket("photos");
     sample.key("config/shop", 2000);
     sample.key("removed", 10);
     sample.blob("photos", "large", 1_100_000);
@@ -240,8 +243,8 @@ final class DamageSweepTest {
     sample.deleteKey("removed");
     sample.blob("photos", "replaced", 100);
     sample.blob("photos", "inline", 3000);
-    sample.files("docs", "inline/", 2, 3000);
-    sample.files("docs", "tiny", 1, 100);
+    sample.files("notes", "inline/", 2, 3000);
+    sample.files("small", "tiny", 1, 100);
     backUp.run();
     sample.blobInParts("photos", "parts", 70_000);
     backUp.run();

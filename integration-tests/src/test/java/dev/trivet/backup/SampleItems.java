@@ -29,7 +29,7 @@ final class SampleItems {
     this.directory = directory;
   }
 
-  /** Up to 64 KiB in all stay in the rows. More share an extent. */
+  /** Fills a new volume. Up to 64 KiB in all stay in the rows. More share an extent. */
   void files(String volume, String prefix, int count, int sizeBytes) throws IOException {
     Path tar = Files.createTempFile(directory, "import", ".tar");
     try (TarArchiveOutputStream out = new TarArchiveOutputStream(Files.newOutputStream(tar))) {
