@@ -223,8 +223,8 @@ final class DamageSweepTest {
   }
 
   /** Returns the items of each, by its id. */
-  private Map<String, Map<String, ByteString>> makeThreeBackups(BackupNode source, Repository.Options options)
-      throws IOException {
+  private Map<String, Map<String, ByteString>> makeThreeBackups(
+      BackupNode source, Repository.Options options) throws IOException {
     Map<String, Map<String, ByteString>> expected = new LinkedHashMap<>();
     SampleItems sample = new SampleItems(source, directory);
     Runnable backUp =

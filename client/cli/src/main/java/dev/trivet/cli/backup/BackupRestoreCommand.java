@@ -201,7 +201,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
   /** Writes a bucket's blobs, or else the keys. */
   private RestoreReport export(Repository repository, RestoreTransfer.Target target) {
-    BackupSummary backup = BackupFinder.ofOptionalCluster(repository, connection, id).toExport(id, target);
+    BackupSummary backup =
+        BackupFinder.ofOptionalCluster(repository, connection, id).toExport(id, target);
     try (LocalExport export =
         new LocalExport(repository, backup, requireNonNull(files.directory()), files.existing())) {
       return bucket == null ? export.keys() : export.blobs(target.sourceName(), files.paths());

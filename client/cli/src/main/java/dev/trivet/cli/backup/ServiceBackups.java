@@ -1,6 +1,5 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
@@ -9,6 +8,7 @@ import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
@@ -149,10 +149,14 @@ public final class ServiceBackups implements Backups {
   public void restoreVolume(TrivetClient client, String id, String volume, String newName) {
     RestoreReport report;
     try {
-      report = new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName)).run();
+      report =
+          new RestoreTransfer(client, repository, repository.summary(id), target(volume, newName))
+              .run();
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.REPOSITORY_DAMAGED
-          ? new CommandFailure(e, "name a backup that 'trivet backup verify' finds intact, or restore the intact files with --path /")
+          ? new CommandFailure(
+              e,
+              "name a backup that 'trivet backup verify' finds intact, or restore the intact files with --path /")
           : e;
     }
     repository
@@ -173,14 +177,18 @@ public final class ServiceBackups implements Backups {
     }
   }
 
-  /** Lists what {@link #restorePaths} has left out, and then fails. Call it once the services run. */
+  /**
+   * Lists what {@link #restorePaths} has left out, and then fails. Call it once the services run.
+   */
   public void requireNoLostFiles() {
     RestoreLosses.requireNoDamage(ofPaths, repository.progress()::note);
     if (ofPaths.getLostTotal() > 0) {
-      LostData.lines(ofPaths.getLostNamesList(), ofPaths.getLostTotal()).forEach(repository.progress()::note);
+      LostData.lines(ofPaths.getLostNamesList(), ofPaths.getLostTotal())
+          .forEach(repository.progress()::note);
       throw new CommandFailure(
           ErrorCode.DATA_LOST.exception(
-              "backup %s is incomplete: it lacks what is listed as lost; the rest is restored".formatted(ofPaths.getBackupId())),
+              "backup %s is incomplete: it lacks what is listed as lost; the rest is restored"
+                  .formatted(ofPaths.getBackupId())),
           "restore that from an earlier backup, or replace it");
     }
   }

@@ -141,9 +141,10 @@ final class Rebuild {
     session.progress().say(describe(report));
     if (report.getLostTotal() > 0) {
       throw new CommandFailure(
-          (report.getDamageCount() > 0 ? ErrorCode.PARTLY_RESTORED : ErrorCode.DATA_LOST).exception(
-              "backup %s lacks what is listed as lost; the rest is restored, and no service is started yet"
-                  .formatted(id)),
+          (report.getDamageCount() > 0 ? ErrorCode.PARTLY_RESTORED : ErrorCode.DATA_LOST)
+              .exception(
+                  "backup %s lacks what is listed as lost; the rest is restored, and no service is started yet"
+                      .formatted(id)),
           "restore that from another backup or do without it, and run this command again");
     }
     return id;

@@ -72,7 +72,9 @@ final class SwarmRestoreCommand implements Callable<Integer> {
           cluster,
           output,
           backups -> {
-            show(restore(internal, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
+            show(
+                restore(
+                    internal, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
             backups.requireNoLostFiles();
             return 0;
           });
