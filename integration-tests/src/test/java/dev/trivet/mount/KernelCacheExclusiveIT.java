@@ -28,16 +28,24 @@ final class KernelCacheExclusiveIT extends KernelMounts {
 
   @Test
   void readingAnUnchangedTreeAfterAPauseOnlyOpensAndClosesIt() throws Exception {
-    readAgainAfter(2, 10);
+    readAgainAfter(2, 10, "", CACHEABLE);
   }
 
   @Test
   @Tag("long")
-  void readingAnUnchangedTreeAfterAnIdleMinuteOnlyOpensAndClosesIt() throws Exception {
-    readAgainAfter(61, 2);
+  void readingAnUnchangedTreeAfterAnIdleMinuteTakesNoLookupGetattrOrRead() throws Exception {
+    // Some systems evict pages that are idle for so long. Those of listings cannot be locked.
+    String lockPages =
+        """
+        import ctypes
+        locked = [mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ) for n in range(300) for f in [open(f'{n}/file')]]
+        MCL_CURRENT = 1; ctypes.CDLL(None).mlockall(MCL_CURRENT)
+        """;
+    readAgainAfter(61, 1, lockPages, Opcode.LOOKUP, Opcode.GETATTR, Opcode.READ);
   }
 
-  private void readAgainAfter(int idleSeconds, int attempts) throws Exception {
+  private void readAgainAfter(int idleSeconds, int attempts, String prelude, int... unwanted)
+      throws Exception {
     String volume = newVolume();
     Mounted writer = mount(volume);
     String fill =
@@ -58,22 +66,25 @@ final class KernelCacheExclusiveIT extends KernelMounts {
                 total += sum(int(open(f'{name}/{each}').read()) for each in os.listdir(name))
             return total
         read(); read()
+        for name in os.listdir(): os.stat(name)
         print('ready')
         for seconds in sys.stdin: time.sleep(int(seconds)); print(read())
         """;
-    Process program = startReady(mount(volume, requests), script);
+    Process program = startReady(mount(volume, requests), prelude + script);
     assertThat(requests.of(Opcode.READ)).isGreaterThanOrEqualTo(300);
 
     // A kernel that is short of memory may evict anything, which earns it another attempt.
-    for (int attempt = 0; attempt < attempts && requests.of(CACHEABLE) > 0; attempt++) {
+    for (int attempt = 0; attempt < attempts && requests.of(unwanted) > 0; attempt++) {
       requests.clear();
       program.outputWriter().append(idleSeconds + "\n").flush();
       assertThat(program.inputReader().readLine()).isEqualTo("89700");
     }
 
-    assertThat(requests.of(CACHEABLE)).isZero();
+    assertThat(requests.of(unwanted)).isZero();
     assertThat(requests.of(Opcode.OPEN)).isEqualTo(600);
-    assertThat(requests.of(Opcode.READLINK)).isLessThan(300);
+    if (prelude.isEmpty()) {
+      assertThat(requests.of(Opcode.READLINK)).isLessThan(300);
+    }
   }
 
   @Test
