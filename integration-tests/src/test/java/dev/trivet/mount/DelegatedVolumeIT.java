@@ -27,7 +27,7 @@ final class DelegatedVolumeIT extends SharedVolumeIT {
 
   /** The release may have to be built first. */
   @ParameterizedTest
-  @EnumSource(names = {"V0_3", "V0_4"})
+  @EnumSource(from = "V0_3")
   @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aReleasedMountJoinsAnOwnerAndKeepsTheGuarantees(Release release, @TempDir Path build)
       throws Exception {

@@ -52,11 +52,11 @@ final class ApiCompatibilityIT {
   /** A method of its own, so that it can run without building the earlier releases. */
   @Test
   void theLatestReleaseIsBinaryCompatible() throws Exception {
-    assertCompatible(Release.V0_4, ALL_JARS);
+    assertCompatible(Release.V0_5, ALL_JARS);
   }
 
   @ParameterizedTest
-  @EnumSource(names = "V0_4", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(names = "V0_5", mode = EnumSource.Mode.EXCLUDE)
   void theEarlierReleasesAreBinaryCompatible(Release release) throws Exception {
     assertCompatible(release, release.compareTo(Release.V0_3) < 0 ? CLIENT_JARS : ALL_JARS);
   }

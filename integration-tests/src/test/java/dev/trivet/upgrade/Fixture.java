@@ -19,8 +19,9 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * The data directories, backup repositories and standbys that the releases wrote, holding {@link
- * SampleData}, {@link LevelTwoData}, and {@link LevelSixData} or {@link LevelSevenData}. Every
- * later version must open them: never replace an archive to make a test pass.
+ * SampleData}, {@link LevelTwoData}, and {@link LevelSixData} or {@link LevelSevenData}, and from
+ * 0.5.0 on {@link LevelEightData}. Every later version must open them: never replace an archive to
+ * make a test pass.
  */
 final class Fixture {
   static final String NODE = "n1";
@@ -69,7 +70,8 @@ final class Fixture {
     Path directory = Path.of(arguments[1]);
     Path archives = Path.of(arguments[2]);
     Version version = Version.released(release, directory);
-    try (Nodes nodes = new Nodes(directory, Map.of(NODE, ADDRESSES))) {
+    try (Nodes nodes = new Nodes(directory, Map.of(NODE, ADDRESSES));
+        Nodes standby = new Nodes(directory, Map.of(STANDBY, STANDBY_ADDRESSES))) {
       nodes.start(NODE, version);
       nodes.awaitReady();
       SampleData.write(nodes.endpoints());
@@ -83,12 +85,17 @@ final class Fixture {
           nodes.stop(NODE);
         }
         case V0_3 -> backUpAndCrash(nodes, version, directory);
-        case V0_4 -> {
-          try (Nodes standby = new Nodes(directory, Map.of(STANDBY, STANDBY_ADDRESSES))) {
-            new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
-            pack(standby.get(STANDBY).folder(), archives.resolve(name("standby", release)));
+        case V0_4 -> new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
+        case V0_5 -> {
+          LevelEightData.write(nodes.endpoints());
+          try (SampleStack stack = new SampleStack(directory)) {
+            new LevelSevenFixture(nodes, version, directory)
+                .backUpAndCrash(standby, "--offsite", "--stacks-from", stack.deploy());
           }
         }
+      }
+      if (release.compareTo(Release.V0_4) >= 0) {
+        pack(standby.get(STANDBY).folder(), archives.resolve(name("standby", release)));
       }
       pack(nodes.get(NODE).folder(), archives.resolve(name("data", release)));
       if (release != Release.V0_1) {
@@ -131,10 +138,12 @@ final class Fixture {
         command, List.of(ADDRESSES.client()), volume, mountPoint, Path.of(mountPoint + ".log"));
   }
 
-  static void backUp(Version version, Path directory) throws IOException, InterruptedException {
-    version.run(
-        directory,
-        asRoot(List.of(ADDRESSES.client()), repositoryOptions(directory), "backup", "create"));
+  static void backUp(Version version, Path directory, String... options)
+      throws IOException, InterruptedException {
+    List<String> arguments =
+        asRoot(List.of(ADDRESSES.client()), repositoryOptions(directory), "backup", "create");
+    arguments.addAll(List.of(options));
+    version.run(directory, arguments);
   }
 
   /** The arguments of a command that logs in as the root user of {@link SampleData}. */

@@ -37,7 +37,8 @@ final class LevelSevenFixture {
    * Makes two backups, lets a new standby follow the first, and kills the node while both mounts
    * have a journal open. Needs root.
    */
-  void backUpAndCrash(Nodes standby) throws IOException, InterruptedException {
+  void backUpAndCrash(Nodes standby, String... backupOptions)
+      throws IOException, InterruptedException {
     LevelSevenData.write(nodes.endpoints());
     try (Closer mounts = Closer.create()) {
       for (String name : MOUNTS) {
@@ -50,12 +51,12 @@ final class LevelSevenFixture {
         files.put(name, LevelSevenData.open(directory.resolve(name), name));
       }
       writeAll(0, Stage.FIRST_BACKUP.fileBytes);
-      Fixture.backUp(version, directory);
+      Fixture.backUp(version, directory, backupOptions);
       follow(standby);
 
       LevelSevenData.change(nodes.endpoints());
       writeAll(Stage.FIRST_BACKUP.fileBytes, Stage.LAST_BACKUP.fileBytes);
-      Fixture.backUp(version, directory);
+      Fixture.backUp(version, directory, backupOptions);
       // Otherwise the rows would be only in the Raft log, and a later version would write its own.
       nodes.restart(Fixture.NODE, version);
 

@@ -112,6 +112,29 @@ final class ReleasedDataIT {
     }
   }
 
+  @Test
+  void aDataDirectoryOfLevelEightKeepsItsRecordsAndContinuesItsRepository() throws Exception {
+    try (Nodes nodes = Fixture.unpack(Release.V0_5, directory)) {
+      nodes.start(Fixture.NODE, Version.current());
+      List<String> repository = Fixture.unpackRepository(Release.V0_5, directory);
+      nodes.awaitReady();
+      verifyLevelEight(nodes);
+      assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
+          .as("entries that only the journals held")
+          .isPositive();
+
+      try (TrivetClient root = SampleData.root(nodes.endpoints())) {
+        assertFinalized(root, Release.V0_5);
+      }
+
+      nodes.restart(Fixture.NODE, Version.current());
+      verifyLevelEight(nodes);
+      // The new backup shares the release's fragments.
+      run(nodes, repository, "backup", "create", "--keep", "1");
+      run(nodes, repository, "backup", "verify");
+    }
+  }
+
   @ParameterizedTest
   @EnumSource(names = "V0_1", mode = EnumSource.Mode.EXCLUDE)
   void aBackupIsRestoredToANewCluster(Release release) throws Exception {
@@ -119,7 +142,8 @@ final class ReleasedDataIT {
       nodes.start(Fixture.NODE, Version.current());
       List<String> restore = new ArrayList<>(List.of("backup", "restore"));
       restore.addAll(List.of("--endpoints", nodes.endpoints().getFirst()));
-      restore.addAll(Fixture.unpackRepository(release, directory));
+      List<String> repository = Fixture.unpackRepository(release, directory);
+      restore.addAll(repository);
       nodes.awaitReady();
 
       CommandRun run = CommandRun.of(restore.toArray(String[]::new));
@@ -130,15 +154,23 @@ final class ReleasedDataIT {
         case V0_1, V0_2 -> {}
         case V0_3 -> LevelSixData.verifyVolume(nodes.endpoints(), LevelSixData.SAVED_FILE);
         case V0_4 -> LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
+        case V0_5 -> {
+          LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
+          LevelEightData.verifyVolume(nodes.endpoints());
+          SampleStack.verify(run(nodes, repository, "backup", "definitions", "-o", "json"));
+          run(nodes, repository, "backup", "definitions", "--restore-webhooks");
+          LevelEightData.verifyWebhook(nodes.endpoints());
+        }
       }
     }
   }
 
-  @Test
-  void aStandbyFollowsTheNextBackupAndIsPromoted() throws Exception {
-    try (Nodes nodes = Fixture.unpackStandby(Release.V0_4, directory)) {
+  @ParameterizedTest
+  @EnumSource(from = "V0_4")
+  void aStandbyFollowsTheNextBackupAndIsPromoted(Release release) throws Exception {
+    try (Nodes nodes = Fixture.unpackStandby(release, directory)) {
       nodes.start(Fixture.STANDBY, Version.current());
-      List<String> repository = Fixture.unpackRepository(Release.V0_4, directory);
+      List<String> repository = Fixture.unpackRepository(release, directory);
       nodes.awaitReady();
       verifyLevelSeven(nodes, Stage.FIRST_BACKUP);
 
@@ -150,11 +182,14 @@ final class ReleasedDataIT {
         assertThatThrownBy(() -> root.keys().put(key, key))
             .isInstanceOfSatisfying(
                 TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.STANDBY));
-        assertFinalized(root, Release.V0_4);
+        assertFinalized(root, release);
         run(nodes, List.of(), "standby", "promote");
         var _ = root.keys().put(key, key);
       }
       verifyLevelSeven(nodes, Stage.LAST_BACKUP);
+      if (release != Release.V0_4) {
+        LevelEightData.verifyVolume(nodes.endpoints());
+      }
     }
   }
 
@@ -164,10 +199,19 @@ final class ReleasedDataIT {
     assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
   }
 
-  private static void run(Nodes nodes, List<String> options, String... command) {
+  /** Returns the output of a command, which must succeed. */
+  private static String run(Nodes nodes, List<String> options, String... command) {
     CommandRun run =
         CommandRun.of(Fixture.asRoot(nodes.endpoints(), options, command).toArray(String[]::new));
     assertThat(run.code()).as(run.toString()).isZero();
+    return run.out();
+  }
+
+  private static void verifyLevelEight(Nodes nodes) throws IOException {
+    verifyLevelSeven(nodes, Stage.CRASH);
+    LevelEightData.verifyVolume(nodes.endpoints());
+    LevelEightData.verifyWebhook(nodes.endpoints());
+    LevelEightData.verifyRecords(nodes.endpoints());
   }
 
   private static void verifyLevelSeven(Nodes nodes, Stage stage) throws IOException {

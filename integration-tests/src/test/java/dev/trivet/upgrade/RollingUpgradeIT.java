@@ -103,6 +103,11 @@ final class RollingUpgradeIT {
     upgradeUnderLoad(Release.V0_4);
   }
 
+  @Test
+  void anUpgradeFromLevelEightLosesNothingAndStopsNoNode() throws Exception {
+    upgradeUnderLoad(Release.V0_5);
+  }
+
   private void upgradeUnderLoad(Release release) throws Exception {
     Version released = Version.released(release, directory);
     Version current = Version.current();
