@@ -8,6 +8,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.proto.api.DutyStatus;
 import dev.trivet.proto.api.DutyStatus.State;
+import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +16,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -291,6 +295,126 @@ final class DutyRunnerTest {
     await().until(duty::hasEnded);
 
     assertThat(runner.statuses()).isEmpty();
+  }
+
+  @Test
+  void anErrorOfAFutureGoesToTheThreadsHandlerAndAnExceptionDoesNot() throws InterruptedException {
+    Error error = new InternalError();
+    List<Throwable> handled = new ArrayList<>();
+
+    Thread.ofPlatform()
+        .uncaughtExceptionHandler((_, thrown) -> handled.add(thrown))
+        .start(
+            () -> {
+              Failures.escalateError(null);
+              Failures.escalateError(new CompletionException(new IOException()));
+              Failures.escalateError(new CompletionException(error));
+            })
+        .join();
+
+    assertThat(handled).containsExactly(error);
+  }
+
+  @Test
+  void aBugIsAWarningAndEachFailureIsNamedByItsCode() {
+    DutyLoop loop = failing(USUAL);
+    List<String> names = new ArrayList<>();
+
+    for (Exception each :
+        List.of(
+            ErrorCode.INTERNAL.exception(),
+            ErrorCode.INVALID_ARGUMENT.exception(),
+            Status.UNAVAILABLE.asRuntimeException(),
+            new CancellationException())) {
+      failure = each;
+      loop.step();
+      names.add(status().getLastError());
+    }
+
+    assertThat(names)
+        .containsExactly("INTERNAL", "INVALID_ARGUMENT", "UNAVAILABLE", "CancellationException");
+    assertThat(logged)
+        .map(SubstituteLoggingEvent::getLevel)
+        .containsExactly(Level.WARN, Level.INFO, Level.INFO, Level.INFO);
+  }
+
+  @Test
+  void anExcuseThatFailsIsNoExcuse() {
+    failure = new TimeoutException();
+    runner.excuseUnavailabilityWhile(
+        () -> {
+          throw new IllegalStateException();
+        });
+
+    pauses(failing(USUAL), 50);
+
+    assertThat(status().getIsOverdue()).isTrue();
+  }
+
+  @Test
+  void theLimitOfFailuresCountsFromTheFirstOne() {
+    DutyLoop loop = failing(USUAL);
+    pass(TOO_LONG);
+
+    loop.step();
+    pass(USUAL.limit().minus(DutyClock.LONGEST_GAP));
+    loop.step();
+    assertThat(status().getIsOverdue()).isFalse();
+    assertThat(status().getState()).isEqualTo(State.FAILING);
+    pass(DutyClock.LONGEST_GAP);
+    loop.step();
+    assertThat(status().getIsOverdue()).isTrue();
+  }
+
+  @Test
+  void aWakeEndsOnePauseButNoBackoff() {
+    Duty duty = Duty.named("work", USUAL).running(() -> {});
+    Duration pause = Duration.ofNanos(10);
+
+    duty.wake();
+    assertThat(duty.pause(pause, /* isBackoff= */ false, nanos::incrementAndGet)).isTrue();
+    assertThat(nanos.getAndSet(0)).isLessThan(10);
+    assertThat(duty.pause(pause, /* isBackoff= */ false, nanos::incrementAndGet)).isTrue();
+    assertThat(nanos.getAndSet(0)).isGreaterThan(10);
+    duty.wake();
+    assertThat(duty.pause(pause, /* isBackoff= */ true, nanos::incrementAndGet)).isTrue();
+    assertThat(nanos.get()).isGreaterThan(10);
+  }
+
+  @Test
+  void aSleepingDutyCanBeWokenAndStopped() throws Exception {
+    Queue<Thread> steps = new ConcurrentLinkedQueue<>();
+    Duty duty =
+        Duty.named("work", Schedule.every(Duration.ofDays(1)).startingAtOnce())
+            .running(() -> steps.add(Thread.currentThread()));
+    assertThat(duty.awaitEnd(SECOND)).as("before its start").isTrue();
+    assertThat(duty.hasEnded()).isFalse();
+    runner.start(duty);
+
+    await().until(() -> steps.size() == 1 && isSleeping(steps.element()));
+    duty.wake();
+    await().until(() -> steps.size() == 2 && isSleeping(steps.element()));
+    assertThat(duty.awaitEnd(Duration.ofMillis(1))).isFalse();
+    assertThat(duty.hasEnded()).isFalse();
+    assertThat(runner.duties()).containsExactly(duty);
+    duty.stop();
+
+    assertThat(duty.awaitEnd(Duration.ofMinutes(1))).isTrue();
+    assertThat(steps).hasSize(2);
+  }
+
+  @Test
+  void aFailureOfAStoppedDutyIsNotCounted() {
+    DutyLoop loop = failing(USUAL);
+
+    loop.duty().stop();
+
+    assertThat(loop.step()).isNull();
+    assertThat(status().getTotalFailures()).isZero();
+  }
+
+  private static boolean isSleeping(Thread thread) {
+    return thread.getState() == Thread.State.TIMED_WAITING;
   }
 
   private DutyLoop failing(Schedule schedule) {

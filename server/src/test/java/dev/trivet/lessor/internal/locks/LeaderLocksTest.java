@@ -12,6 +12,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.posix.internal.LockRanges;
 import dev.trivet.proto.internal.sessions.LockTurn;
 import dev.trivet.proto.internal.sessions.LocksDecision;
@@ -36,6 +37,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The leader's locks on the real state machine. At the start, A and B have reported none. */
 final class LeaderLocksTest implements CommandLog {
@@ -53,6 +56,8 @@ final class LeaderLocksTest implements CommandLog {
   private final LeaderLocks locks = new LeaderLocks(this, store, () -> this.nanos);
   private Supplier<CompletableFuture<Long>> confirmation = () -> completedFuture(0L);
   private long nanos;
+  private long millis = 1_000_000;
+  private boolean isLeading = true;
   private long term = 1;
   private long sequence;
 
@@ -196,6 +201,209 @@ final class LeaderLocksTest implements CommandLog {
     assertThat(locks.usedBytes()).isZero();
   }
 
+  @Test
+  void aRepeatedRequestIsStale() {
+    LocksRequest lock = request(A, LOCK);
+    assertThat(decide(lock).getResponse().getStatus()).isEqualTo(DECIDED);
+
+    assertThat(decide(lock).getResponse().getStatus()).isEqualTo(STALE);
+  }
+
+  @Test
+  void onlyTheLeaderOfTheAppliedTermDecides() {
+    LocksRequest request = request(A, LOCK);
+
+    isLeading = false;
+    assertFails(request, ErrorCode.NOT_LEADER);
+    isLeading = true;
+    term++;
+    assertFails(request, ErrorCode.NOT_LEADER);
+  }
+
+  @Test
+  void aTestTakesNoLockAndAHolderDoesNotConflictWithItself() {
+    String test = "update { inode: 2 is_test: true ranges " + EXCLUSIVE + " }";
+
+    assertThat(isGranted(B, test)).isTrue();
+    assertThat(isGranted(A, LOCK)).isTrue();
+    assertThat(isGranted(A, LOCK)).isTrue();
+    assertThat(isGranted(B, test)).isFalse();
+    assertThat(decide(B, test).getResult().getGaveWay()).isFalse();
+  }
+
+  @Test
+  void anUnlockNeedsNoReportsAndFreesTheMemory() {
+    elect();
+    report(A, "files { inode: 2 ranges " + EXCLUSIVE + " }");
+
+    assertThat(isGranted(A, UNLOCK)).isTrue();
+
+    assertThat(locks.usedBytes()).isZero();
+  }
+
+  @Test
+  void theFirstRequestOfAnEpochFreesTheLocksOfThePreviousOne() {
+    assertThat(isGranted(A, LOCK)).isTrue();
+    elect();
+
+    report(B, "");
+
+    assertThat(locks.usedBytes()).isZero();
+  }
+
+  @Test
+  void aWaiterThatAsksAgainKeepsItsPlace() {
+    join(C, "v");
+    assertThat(isGranted(A, LOCK)).isTrue();
+    CompletableFuture<LockTurn> replaced = queue(B);
+    nanos += LockedFile.PLACE.toNanos() - 1;
+    CompletableFuture<LockTurn> later = queue(C);
+    CompletableFuture<LockTurn> again = queue(B);
+    nanos += LockedFile.PLACE.toNanos() - 1;
+
+    decide(A, UNLOCK);
+
+    assertThat(replaced.resultNow().getHasCome()).isFalse();
+    assertThat(again.resultNow().getHasCome()).isTrue();
+    assertThat(later).isNotDone();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"gives up", "expires", "ends"})
+  void aWaiterThatLeavesPassesItsTurnToTheNext(String how) {
+    join(C, "v");
+    assertThat(isGranted(A, LOCK)).isTrue();
+    CompletableFuture<LockTurn> first = queue(B);
+    nanos++;
+    CompletableFuture<LockTurn> second = queue(C);
+
+    switch (how) {
+      case "gives up" -> assertThat(decide(B, "wait_ended: 2").getStatus()).isEqualTo(DECIDED);
+      case "expires" -> nanos += LockedFile.PLACE.toNanos() - 1;
+      default -> accept("close_session { session_id: 2 }");
+    }
+    decide(A, UNLOCK);
+
+    assertThat(first.resultNow().getHasCome()).isFalse();
+    assertThat(second.resultNow().getHasCome()).isTrue();
+  }
+
+  @Test
+  void aGrantEndsOnlyItsOwnWait() {
+    join(C, "v");
+    assertThat(isGranted(A, LOCK)).isTrue();
+    var _ = queue(B);
+    CompletableFuture<LockTurn> second = queue(C);
+    decide(A, UNLOCK);
+
+    assertThat(isGranted(B, WAIT)).isTrue();
+
+    assertThat(second).isNotDone();
+    assertThat(locks.awaitTurn(request(B, WAIT)).resultNow().getHasCome()).isFalse();
+    decide(B, UNLOCK);
+    assertThat(second.resultNow().getHasCome()).isTrue();
+  }
+
+  @Test
+  void aRequestDoesNotGiveWayToAWaiterThatIsBlocked() {
+    join(C, "v");
+    assertThat(isGranted(A, "update { inode: 2 ranges { end: 4 is_exclusive: true } }")).isTrue();
+    CompletableFuture<LockTurn> blocked = queue(B);
+
+    assertThat(isGranted(C, waitFor(5))).isTrue();
+
+    assertThat(blocked).isNotDone();
+  }
+
+  @Test
+  void aMountWithoutAPlaceIsToldSoAtOnce() {
+    LocksRequest request = request(A, WAIT);
+    LocksRequest ofUnknownSession = request.toBuilder().setSessionId(C).build();
+
+    assertThat(locks.awaitTurn(request).resultNow().getHasCome()).isFalse();
+    assertThat(locks.awaitTurn(ofUnknownSession).resultNow().getHasCome()).isFalse();
+  }
+
+  @Test
+  void aFileHasALimitedNumberOfWaiters() {
+    assertThat(isGranted(A, "update { inode: 2 ranges { end: 999 is_exclusive: true } }")).isTrue();
+    LocksRequest.Builder request = request(B, waitFor(0)).toBuilder();
+    int queued = 0;
+
+    for (int end = 0; end < 600; end++) {
+      request.setSequence(++sequence).getUpdateBuilder().getAwaitedBuilder().setEnd(end);
+      queued += decide(request.build()).getIsQueued() ? 1 : 0;
+    }
+
+    assertThat(queued).isEqualTo(512);
+  }
+
+  @Test
+  void onlyALapsedHolderThatIsInTheWayIsToBeEnded() {
+    join(C, "v");
+    assertThat(isGranted(A, LOCK)).isTrue();
+    assertThat(decide(request(B, LOCK)).hasRemedy()).isFalse();
+
+    for (int second = 0; second < 6; second++) {
+      millis += 1000;
+      accept("renew_session { session_id: 2 lease { millis: 5000 } can_report_locks: true }");
+      accept("expire_due { limit: 100 }");
+    }
+
+    assertThat(decide(request(B, LOCK)).getRemedy().getLockHoldersList()).containsExactly(A);
+  }
+
+  @Test
+  void noLockIsGrantedWhileAnotherMountBelievesItIsAlone() {
+    accept("close_session { session_id: 2 }");
+    acknowledge(A);
+    accept("update_mount { session_id: 1 sequence: %d alone: true }".formatted(++sequence));
+    join(C, "v");
+
+    assertFails(request(C, LOCK), ErrorCode.VOLUME_IN_USE);
+    assertThat(isGranted(C, UNLOCK)).isTrue();
+    assertThat(isGranted(A, LOCK)).isTrue();
+  }
+
+  @Test
+  void noLockIsGrantedOnAFileThatAnotherMountMayClaimOrOwns() {
+    accept("create_volume { name: 'delegated' shared: true sharing: SHARING_DELEGATED }");
+    join(10, "delegated");
+    join(11, "delegated");
+    mutate(10, "make_node { parent: 1 name: 'file' }");
+    mutate(10, "offer_inodes { inodes: 2 }");
+
+    LocksDecision whileOffered = decide(request(11, LOCK));
+    assertThat(whileOffered.getResponse().getStatus()).isEqualTo(RECOVERING);
+    assertThat(whileOffered.getRemedy().getRecallList()).containsExactly(2L);
+    mutate(10, "claim_inodes {}");
+    assertFails(request(11, LOCK), DelegationRules.delegated(2).code());
+    assertThat(isGranted(10, LOCK)).isTrue();
+  }
+
+  /** Changes the volume of the sessions 10 and 11, which both then acknowledge the change. */
+  private void mutate(long session, String operation) {
+    accept("mutate_volume { session_id: %d operations { %s } }".formatted(session, operation));
+    acknowledge(10);
+    acknowledge(11);
+  }
+
+  private void acknowledge(long session) {
+    long position;
+    try (ReadView view = store.view()) {
+      long volume = VolumeQueries.requireSession(view, session).getVolumeId();
+      position = ChangeFeeds.mounts(view, volume).getPosition();
+    }
+    accept(
+        "update_mount { session_id: %d sequence: %d acknowledged: %d }"
+            .formatted(session, ++sequence, position));
+  }
+
+  private static String waitFor(int offset) {
+    String range = "{ start: %d end: %d is_exclusive: true }".formatted(offset, offset);
+    return "update { inode: 2 waits: true ranges %s awaited %s }".formatted(range, range);
+  }
+
   private void fill(long session, String fields) {
     LocksRequest.Builder request = request(session, manyRanges(0, fields)).toBuilder();
     do {
@@ -234,7 +442,7 @@ final class LeaderLocksTest implements CommandLog {
 
   private void open(long session, String volume) {
     accept(
-        "open_session { volume: '%s' session_id: %d ttl_millis: 15000 can_share: true can_report_locks: true }"
+        "open_session { volume: '%s' session_id: %d ttl_millis: 15000 lease { millis: 5000 } can_share: true can_delegate: true can_report_locks: true }"
             .formatted(volume, session));
   }
 
@@ -287,7 +495,7 @@ final class LeaderLocksTest implements CommandLog {
   @Override
   public CompletableFuture<Committed> propose(Command command) {
     LogPosition next = new LogPosition(term, appliedIndex() + 1);
-    Outcome outcome = machine.apply(next, 1_000_000, List.of(command)).outcomes().getFirst();
+    Outcome outcome = machine.apply(next, millis, List.of(command)).outcomes().getFirst();
     return completedFuture(new Committed(next.index(), outcome));
   }
 
@@ -303,7 +511,7 @@ final class LeaderLocksTest implements CommandLog {
 
   @Override
   public Leadership leadership() {
-    return new Leadership(term, null, true);
+    return new Leadership(term, null, isLeading);
   }
 
   @Override

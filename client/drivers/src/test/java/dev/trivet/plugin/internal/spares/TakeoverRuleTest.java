@@ -14,6 +14,7 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -156,6 +157,60 @@ final class TakeoverRuleTest {
     assertThat(see(FREE, LIVE)).isEqualTo(WAIT);
     assertThat(see(LAPSED, LATE)).isNotEqualTo(MOUNT);
     assertThat(see(LAPSED, LAPSED)).isEqualTo(MOUNT);
+  }
+
+  @Test
+  void aLateHolderIsWatchedCloselyOnceTheViewIsNewer() {
+    assertThat(see(LATE)).isEqualTo(ASK_SWARM);
+    view = askSwarm();
+    assertThat(see(LATE)).isEqualTo(WATCH_CLOSELY);
+  }
+
+  @Test
+  void aTakeoverThatWasLongAgoDoesNotUndoAStop() {
+    responding.remove("n1");
+    assertThat(see(LAPSED)).isEqualTo(MOUNT);
+    nowNanos += Duration.ofMinutes(1).toNanos();
+    assertThat(see(FREE)).isEqualTo(ASK_SWARM);
+  }
+
+  @Test
+  void theTimesCountFromTheFirstLookWhateverTheClockShows() {
+    nowNanos = Duration.ofDays(1).toNanos();
+    assertThat(see(LAPSED)).isEqualTo(WATCH_CLOSELY);
+    responding.remove("n1");
+    assertThat(see(LAPSED)).isEqualTo(MOUNT);
+    assertThat(see(FREE)).isEqualTo(MOUNT);
+
+    beginUpdate("new");
+    addTask("s2", "n2", "new", "preparing", 11);
+    assertThat(see(LIVE)).isEqualTo(WAIT);
+    assertThat(see(FREE)).isEqualTo(ASK_SWARM);
+    view = askSwarm();
+    assertThat(see(FREE)).as("the update has priority").isEqualTo(ASK_SWARM);
+  }
+
+  @Test
+  void anUnknownHolderIsFoundByItsServersName() {
+    assertThat(see(lapsed("unknown"))).isEqualTo(ASK_SWARM);
+    view = askSwarm();
+    assertThat(see(lapsed("unknown"))).isEqualTo(WATCH_CLOSELY);
+  }
+
+  @Test
+  void aHolderOnThisServerIsGoneBecauseNoContainerUsesTheVolume() {
+    addTask("h1", "n2", "old", "running", 1);
+    view = askSwarm();
+    assertThat(see(LAPSED)).isEqualTo(MOUNT);
+  }
+
+  @Test
+  void anOldViewDoesNotReplaceAnOutdatedHolder() {
+    beginUpdate("new");
+    addTask("s2", "n2", "new", "preparing", 11);
+    view = askSwarm();
+    responding.remove("n1");
+    assertThat(see(LAPSED)).isEqualTo(ASK_SWARM);
   }
 
   @Test

@@ -130,6 +130,89 @@ final class PlannerTest {
   }
 
   @Test
+  void aContainerThatMatchesTheFilesIsNoMismatch() throws IOException {
+    Files.createSymbolicLink(
+        directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
+    file("site.conf", "rw-r--r--");
+    container(
+        "app",
+        """
+        State: {Running: true}
+        Config: {Env: [USER=shop]}
+        Mounts:
+          - {Source: DIR/real, Destination: /data}
+          - {Source: DIR/site.conf, Destination: /site}
+          - {Source: DIR/site.conf, Destination: /etc/site.conf}
+          - {Source: DIR/site.conf, Destination: /run/secrets/key}
+        """);
+    container("stopped", "State: {Running: false}");
+
+    Plan plan =
+        plan(
+            """
+            services:
+              app:
+                image: app
+                environment: {USER: shop, UNSET: null}
+                volumes: ["DIR/link:/data"]
+                configs: [site, {source: site, target: /etc/site.conf}]
+                secrets: [{source: key}]
+            configs: {site: {file: DIR/site.conf}}
+            secrets: {key: {file: DIR/site.conf}}
+            """);
+
+    assertThat(plan.mismatches()).isEmpty();
+    assertThat(plan.document().fields("configs")).hasSize(1);
+    assertThat(plan.document().fields("secrets")).hasSize(1);
+    assertThat(plan.document().list("services", "app", "configs")).hasSize(2);
+  }
+
+  @Test
+  void aTemplateInAVariableIsComparedOnlyOutsideAStack() {
+    container("app", "Config: {Env: [HOST=n1]}");
+    String project = "services: {app: {image: app, environment: {HOST: '{{.Node.Hostname}}'}}}";
+
+    assertThat(plan(project).mismatches()).singleElement().asString().contains("HOST");
+    isStack = true;
+    assertThat(plan(project).mismatches()).isEmpty();
+  }
+
+  @Test
+  void aMissingImageIsAMismatchOfAProjectAndANoteOfAStack() {
+    String project = "services: {app: {image: app}}";
+
+    assertThat(plan(project).mismatches()).singleElement().asString().contains("lacks the image");
+    assertThat(plan(project).document().text("services", "app", "image")).isEqualTo("app");
+    isStack = true;
+    assertThat(plan(project).mismatches()).isEmpty();
+    assertThat(plan(project).notes()).anyMatch(note -> note.contains("lacks its image"));
+  }
+
+  @Test
+  void onlyAnImageFromItsOwnRepositoryIsNamedByItsDigest() {
+    Map.of("pulled:1", "pulled", "built", "built", "renamed", "other")
+        .forEach(
+            (name, repository) ->
+                images.put(
+                    name,
+                    yaml("{Id: '%s', RepoDigests: ['%s@sha256:1']}".formatted(ID, repository))));
+
+    Plan plan =
+        plan(
+            "services: {a: {image: 'pulled:1'}, b: {image: built, build: {context: DIR}}, c: {image: renamed}}");
+
+    assertThat(plan.registryImages()).containsExactly("pulled:1@sha256:1");
+    assertThat(plan.localImages())
+        .containsOnlyKeys(
+            "localhost:65536/built:abababababab", "localhost:65536/renamed:abababababab");
+  }
+
+  @Test
+  void aProjectWithoutServicesIsAnObstacle() {
+    assertThat(plan("services: {}").obstacles()).singleElement().asString().contains("no service");
+  }
+
+  @Test
   void dataThatIsNotOnThisServerIsReported() {
     assertThat(plan("services: {app: {image: app, volumes: ['data:/data']}}").mismatches())
         .contains("app: blog_data does not exist on this server");
