@@ -30,32 +30,24 @@ final class QueueIndex {
   static final int MAX_GONE = 256;
 
   /** Keys that may have a row. */
-  @GuardedBy("this")
-  private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+  @GuardedBy("this") private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
   /** For older views: keys that have had no row since a sequence number. */
-  @GuardedBy("this")
-  private final NavigableMap<byte[], Long> gone = new TreeMap<>(Arrays::compareUnsigned);
+  @GuardedBy("this") private final NavigableMap<byte[], Long> gone = new TreeMap<>(Arrays::compareUnsigned);
 
   /** The keys that were added to {@code gone}, oldest first. */
-  @GuardedBy("this")
-  private final Deque<byte[]> goneInOrder = new ArrayDeque<>();
+  @GuardedBy("this") private final Deque<byte[]> goneInOrder = new ArrayDeque<>();
 
-  @GuardedBy("this")
-  private long lastGone;
+  @GuardedBy("this") private long lastGone;
 
   /** Null if the index covers the whole table. */
-  @GuardedBy("this")
-  private byte @Nullable [] limit = new byte[0];
+  @GuardedBy("this") private byte @Nullable [] limit = new byte[0];
 
-  @GuardedBy("this")
-  private long validFrom;
+  @GuardedBy("this") private long validFrom;
 
-  @GuardedBy("this")
-  private long lastPut;
+  @GuardedBy("this") private long lastPut;
 
-  @GuardedBy("this")
-  private int putsInProgress;
+  @GuardedBy("this") private int putsInProgress;
 
   /**
    * The first place at which a row may be.
@@ -147,8 +139,7 @@ final class QueueIndex {
   }
 
   /** Whether no row can have been put since. */
-  @GuardedBy("this")
-  private boolean isCurrent(long sequence) {
+  @GuardedBy("this") private boolean isCurrent(long sequence) {
     return putsInProgress == 0 && lastPut <= sequence;
   }
 
