@@ -74,7 +74,14 @@ final class VolumeLocks {
     if (request.getSequence() <= holder.lastSequence) {
       return Ruling.of(LocksResponse.Status.STALE);
     }
+    // A request that is rejected is decided a second time, and must not count as stale then.
+    holder.lastSequence = request.getSequence() - 1;
+    Ruling ruling = apply(request, holder, nowNanos);
     holder.lastSequence = request.getSequence();
+    return ruling;
+  }
+
+  private Ruling apply(LocksRequest request, Holder holder, long nowNanos) {
     return switch (request.getRequestCase()) {
       case UPDATE ->
           withFile(request.getUpdate().getInode(), file -> update(request, holder, file, nowNanos));

@@ -252,6 +252,33 @@ final class LeaderLocksTest implements CommandLog {
   }
 
   @Test
+  void invalidRequestsAreRejected() {
+    String backwards = "{ inode: 2 ranges { start: 5 end: 4 } }";
+    accept("create_volume { name: 'exclusive' }");
+    open(C, "exclusive");
+
+    assertFails(request(A, "update " + backwards), ErrorCode.INVALID_ARGUMENT);
+    assertFails(request(A, "report { files " + backwards + " }"), ErrorCode.INVALID_ARGUMENT);
+    assertFails(request(C, LOCK), ErrorCode.INVALID_ARGUMENT);
+    assertThat(locks.usedBytes()).isZero();
+  }
+
+  @Test
+  void aMountLocksALimitedNumberOfFiles() {
+    LocksRequest.Builder request = request(A, LOCK).toBuilder();
+    for (int i = 0; i < LockRanges.MAX_FILES; i++) {
+      request.setSequence(++sequence).getUpdateBuilder().setInode(2 + i);
+      assertThat(decide(request.build()).getResponse().getStatus()).isEqualTo(DECIDED);
+    }
+    String further = "update { inode: 9999 ranges " + EXCLUSIVE + " }";
+
+    assertFails(request(A, further), ErrorCode.INVALID_ARGUMENT);
+    assertThat(isGranted(A, LOCK)).as("a file that it has locked").isTrue();
+    assertThat(isGranted(A, UNLOCK)).isTrue();
+    assertThat(isGranted(A, further)).isTrue();
+  }
+
+  @Test
   void aWaiterThatAsksAgainKeepsItsPlace() {
     join(C, "v");
     assertThat(isGranted(A, LOCK)).isTrue();

@@ -214,6 +214,14 @@ final class TakeoverRuleTest {
   }
 
   @Test
+  void aTaskThatSwarmHasOnlyPreparedDoesNotMount() {
+    requireNonNull(tasks.get("s2")).put("DesiredState", "ready");
+    view = askSwarm();
+    responding.remove("n1");
+    assertThat(see(LAPSED)).isEqualTo(ASK_SWARM);
+  }
+
+  @Test
   void anUnwantedOrOutdatedTaskIsRejected() {
     assertThat(rule.objection(view)).isEmpty();
     assertThat(rule.objection(new ServiceView(null, view.tasks(), view.servers(), 0))).isPresent();

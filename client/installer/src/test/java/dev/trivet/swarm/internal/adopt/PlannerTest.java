@@ -208,6 +208,17 @@ final class PlannerTest {
   }
 
   @Test
+  void onlyTheServiceWithAnExclusiveVolumeMustStopFirst() {
+    Json services =
+        plan("services: {app: {image: app, volumes: ['data:/data']}, proxy: {image: proxy}}")
+            .document()
+            .at("services");
+
+    assertThat(services.text("app", "deploy", "update_config", "order")).isEqualTo("stop-first");
+    assertThat(services.has("proxy", "deploy", "update_config")).isFalse();
+  }
+
+  @Test
   void aProjectWithoutServicesIsAnObstacle() {
     assertThat(plan("services: {}").obstacles()).singleElement().asString().contains("no service");
   }
