@@ -2,6 +2,7 @@ package dev.trivet.duties;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
@@ -184,6 +185,45 @@ final class DutyRunnerTest {
         .hasSize(7)
         .containsOnlyOnce(State.STALLED)
         .endsWith(State.STALLED, State.RUNNING);
+  }
+
+  @Test
+  void anAllowanceCountsFromItsAnnouncement() {
+    List<State> states = new ArrayList<>();
+
+    step(
+        () -> {
+          pass(TOO_LONG.multipliedBy(2));
+          states.add(status().getState());
+          progress.allow(SECOND);
+          states.add(status().getState());
+        });
+
+    assertThat(states).containsExactly(State.STALLED, State.RUNNING);
+  }
+
+  @Test
+  void aDutyCannotBeStartedTwice() {
+    try (Duty duty = runner.start(Duty.named("work", USUAL).running(() -> {}))) {
+      assertThatThrownBy(() -> runner.start(duty)).hasMessageContaining("was started before");
+    }
+  }
+
+  @Test
+  void anInterruptedWaitForTheEndFailsAndKeepsTheInterrupt() {
+    try (Duty duty = runner.start(Duty.named("work", USUAL).running(() -> {}))) {
+      Thread.currentThread().interrupt();
+
+      boolean hasEnded = duty.awaitEnd(Duration.ofHours(1));
+
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(hasEnded).isFalse();
+    }
+  }
+
+  @Test
+  void theRunnerTellsTheTimeOfItsWallClock() {
+    assertThat(runner.wallMillis()).isEqualTo(1_000_000);
   }
 
   @Test
