@@ -2,11 +2,13 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -102,23 +104,75 @@ final class KernelCacheRacesIT extends KernelMounts {
     assertThat(program.inputReader().readLine()).isEqualTo("Directory not empty True");
   }
 
-  @Test
-  void replacingFilesInManyDirectoriesWaitsForLeasesOnlyTwice() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void anRsyncOfManyDirectoriesMakesNoUnrelatedWriteWaitForALease(Sharing mode) throws Exception {
     String fill =
-        "for n in range(20): os.makedirs(f'site/{n}'); open(f'site/{n}/code', 'w').close()";
-    mounts = mountFilled(Sharing.SHARING_DELEGATED, fill, RequestObserver.NONE);
+        """
+        for n in range(20): os.makedirs(f'site/{n}'); open(f'site/{n}/code', 'w').close()
+        os.mkdir('sessions'); open('sessions/old', 'w').close()
+        """;
+    mounts = mountFilled(mode, fill, RequestObserver.NONE);
     String script =
         """
-        for n in range(20):
-            for each in range(20): os.stat(a / f'site/{each}/code')
-            (b / f'site/{n}/next').write_text('new')
-            os.rename(b / f'site/{n}/next', b / f'site/{n}/code')
-        print({(a / f'site/{n}/code').read_text() for n in range(20)})
+        import subprocess
+        for n in range(20): os.makedirs(f'{release}/{n}'); Path(f'{release}/{n}/code').write_text('new')
+        def serve():
+            for n in range(20): os.stat(a / f'site/{n}/code')
+        def save():
+            with open(c / 'sessions/old', 'r+') as file: file.write('1')
+            (c / f'sessions/{time.time_ns()}').write_text('1')
+        def repeat(work):
+            while copy.poll() is None: work(); time.sleep(0.02)
+        kept = open(a / 'sessions/old'); serve()
+        copy = subprocess.Popen([rsync, '-r', release + '/', b / 'site'])
+        threads = [threading.Thread(target=repeat, args=(each,)) for each in (serve, save)]
+        for each in threads: each.start()
+        for each in threads: each.join()
+        print(copy.wait(), {(a / f'site/{n}/code').read_text() for n in range(20)})
         """;
+    String paths =
+        "rsync, release = '%s', '%s'\n"
+            .formatted(ForeignProgram.RSYNC.require(), folder.resolve("release"));
 
-    assertThat(runOnAll(script)).isEqualTo("{'new'}");
-    // A rename that is slower than the test expects can add one.
-    assertThat(mounts.getFirst().delayedChanges()).isBetween(1L, 3L);
+    assertThat(runOnAll(paths + script)).isEqualTo("0 {'new'}");
+    // A rename that is slower than the test expects can add one to the two.
+    assertThat(mounts.get(1).leaseWaits()).as("waits of rsync").isBetween(1L, 3L);
+    assertThat(mounts.get(2).leaseWaits()).as("waits of the other writer").isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void aWriteThroughANameThatHasJustChangedWaitsForItsLease(Sharing mode) throws Exception {
+    String fill =
+        """
+        for kind in 'file', 'again', 'link', 'tree': os.makedirs(f'{kind}/d')
+        for name in 'file/d/new', 'file/d/old', 'again/d/new', 'again/d/old': open(name, 'w').close()
+        for name in 'new', 'old':
+            os.mkdir(f'link/{name}'); open(f'link/{name}/f', 'w').close()
+            os.symlink(f'../{name}', f'link/d/{name}')
+        os.makedirs('tree/d/old'); os.makedirs('tree/d/new'); open('tree/d/new/f', 'w').close()
+        """;
+    String script =
+        """
+        name = f'{kind}/d/old' + ('/f' if kind in ('link', 'tree') else '')
+        os.path.exists(a / name)
+        begin(f'{kind}/d/new', f'{kind}/d/old')
+        if kind == 'again':
+            (c / 'again/next').write_text('written')
+            os.rename(c / 'again/next', c / name)
+        else:
+            with open(c / name, 'r+') as file: file.write('written')
+        print((a / name).read_text())
+        """;
+    mounts = mountFilled(mode, fill, RequestObserver.NONE);
+
+    // The mounts take turns, because two waits for one of them would end its caching of files.
+    for (String kind : List.of("file", "again", "link", "tree")) {
+      Collections.rotate(mounts, 1);
+      assertThat(runOnAll("kind = '" + kind + "'\n" + script)).as(kind).isEqualTo("written");
+    }
+    assertThat(mounts).allMatch(each -> each.delayedChanges() > 0);
   }
 
   @ParameterizedTest

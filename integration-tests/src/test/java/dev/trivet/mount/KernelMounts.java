@@ -42,6 +42,11 @@ abstract class KernelMounts {
       return ((SharedMount) files).files().sharing().delayedChanges();
     }
 
+    /** How many calls of this mount have waited until a name had expired in another one. */
+    long leaseWaits() {
+      return ((SharedMount) files).files().sharing().leaseWaits();
+    }
+
     Path directory() {
       return mount.mountpoint();
     }

@@ -38,7 +38,10 @@ public final class SessionFrames {
   /** Carries the next {@code ChangeFeed} of a subscription. One comes at least every second. */
   public static final int FEED = 37;
 
-  /** Its number is a position in the subscription's feed. It has no message and no response. */
+  /**
+   * Its number is a position in the subscription's feed. It may carry a {@code PartlySeen}, and has
+   * no response.
+   */
   public static final int ACKNOWLEDGE = 38;
 
   public static final int PART_BYTES = 16 << 10;

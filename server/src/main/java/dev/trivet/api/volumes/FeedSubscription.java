@@ -5,6 +5,7 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequest;
 import dev.trivet.proto.sharing.Mount;
+import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.store.ReadView;
@@ -78,13 +79,13 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
     }
   }
 
-  void acknowledge(long position) {
+  void acknowledge(long position, PartlySeen partly) {
     known.setAcknowledged(Math.max(known.getAcknowledged(), position));
     // The mount may have got these changes in other responses.
     known.setAfter(Math.max(known.getAfter(), position));
     delivered = Math.max(delivered, position);
     if (session != null) {
-      feeds.acknowledge(session, known.getAcknowledged());
+      feeds.acknowledge(session, known.getAcknowledged(), partly);
     }
   }
 

@@ -5,6 +5,7 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequestOrBuilder;
 import dev.trivet.proto.sharing.MountStatus;
+import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -62,7 +63,12 @@ final class MountFeeds {
 
   /** Passes a mount's acknowledgement on to the others. */
   void acknowledge(SessionRecord session, long position) {
-    if (relay.polled(session, position)) {
+    acknowledge(session, position, PartlySeen.getDefaultInstance());
+  }
+
+  /** The same, with what the mount has seen beyond the position. */
+  void acknowledge(SessionRecord session, long position, PartlySeen partly) {
+    if (relay.polled(session, position, partly)) {
       signals.acknowledged(session.getVolumeId());
     }
   }

@@ -48,7 +48,7 @@ public final class MountSessionsService extends MountSessionsGrpc.MountSessionsI
         observer,
         withSession(request.getSessionId(), /* updates= */ false),
         session -> {
-          feeds.acknowledge(session, request.getPosition());
+          feeds.acknowledge(session, request.getPosition(), request.getPartlySeen());
           return AcknowledgementResponse.getDefaultInstance();
         });
   }

@@ -18,6 +18,7 @@ import dev.trivet.peer.internal.frames.FrameStream;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequest;
+import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.store.StoreException;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -141,7 +142,7 @@ final class ServedSession implements AutoCloseable {
       switch (message.type()) {
         case SessionFrames.ACKNOWLEDGE -> {
           if (subscription != null) {
-            subscription.acknowledge(message.number());
+            subscription.acknowledge(message.number(), parse(PartlySeen.parser(), message));
           }
         }
         case SessionFrames.SUBSCRIBE -> {

@@ -2,6 +2,7 @@ package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
 import dev.trivet.proto.files.Slice;
@@ -17,6 +18,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.volumes.sharing.ChangeRecorder;
 import dev.trivet.state.volumes.sharing.MountTable;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,7 +192,11 @@ public final class Mutations {
         if (FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA) {
           recorder.recordWrites(command.getOperationsList());
         }
-        OwnChange change = recorder.finish(volume.touched());
+        List<Attributes> touched = volume.touched();
+        if (FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_6) {
+          recorder.recordTypes(touched);
+        }
+        OwnChange change = recorder.finish(touched);
         if (change != null) {
           result.setOwnChange(change);
         }

@@ -1,7 +1,11 @@
 package dev.trivet.state.volumes.sharing;
 
+import static java.util.stream.Collectors.toSet;
+
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.Internal;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
@@ -106,6 +110,19 @@ public final class ChangeRecorder {
         .filter(inode -> inode != 0)
         .distinct()
         .forEach(change::addWritten);
+  }
+
+  /** Marks the new names of regular files among these inodes. Only from feature level 9 on. */
+  @Internal
+  public void recordTypes(List<Attributes> existing) {
+    if (change.getNamesCount() == 0) {
+      return;
+    }
+    Set<Long> files =
+        existing.stream().filter(Modes::isRegular).map(Attributes::getInode).collect(toSet());
+    change
+        .getNamesBuilderList()
+        .forEach(name -> name.setIsRegularFile(files.contains(name.getInode())));
   }
 
   private static long writtenInode(Operation operation) {

@@ -128,7 +128,7 @@ public final class Changes {
   public OperationResult make(Supplier<Decision> body) {
     Decision decision = decide(body);
     if (decision.isProposed()) {
-      awaitSeen();
+      awaitSeen(decision.used());
     }
     return decision.result();
   }
@@ -187,9 +187,14 @@ public final class Changes {
     LockSupport.parkNanos(QUOTA_RETRY.toNanos());
   }
 
-  /** Waits until the other mounts have seen all of this one's committed proposals. */
-  public void awaitSeen() {
-    store.follower().awaitSeenByOthers(store.lastPosition());
+  /**
+   * Waits until the other mounts have seen this one's committed proposals for some names and
+   * inodes.
+   *
+   * @param used as from {@link UsedKeys}; none for all proposals
+   */
+  public void awaitSeen(List<Long> used) {
+    store.follower().awaitSeenByOthers(store.lastPosition(), used);
   }
 
   /**
@@ -302,7 +307,7 @@ public final class Changes {
         cache.proposed(inode, sequence);
       }
     }
-    return new Decision(sequence, outcome);
+    return new Decision(sequence, outcome, UsedKeys.of(operations.getFirst(), used));
   }
 
   /** Takes over what a committed proposal has changed and gained. */

@@ -3,6 +3,7 @@ package dev.trivet.files.internal.changes;
 import dev.trivet.mount.journal.Futures;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.OperationResult;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -10,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param sequence the journal entry of a proposal; 0 for an accepted change
  * @param outcome the result of the first operation, or the cluster's rejection
+ * @param used the keys of a proposal's names and inodes, for {@link Changes#awaitSeen}
  */
-public record Decision(long sequence, CompletableFuture<OperationResult> outcome) {
+public record Decision(long sequence, CompletableFuture<OperationResult> outcome, List<Long> used) {
   /** An accepted change without a result. */
   public static final Decision ACCEPTED = accepted(Attributes.getDefaultInstance());
 
@@ -19,7 +21,8 @@ public record Decision(long sequence, CompletableFuture<OperationResult> outcome
     return new Decision(
         0,
         CompletableFuture.completedFuture(
-            OperationResult.newBuilder().setAttributes(attributes).build()));
+            OperationResult.newBuilder().setAttributes(attributes).build()),
+        List.of());
   }
 
   public boolean isProposed() {

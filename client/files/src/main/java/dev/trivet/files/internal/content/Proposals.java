@@ -139,7 +139,7 @@ final class Proposals {
   void awaitSeen() {
     if (sequence != 0) {
       changes.awaitCommit(sequence);
-      changes.store().follower().awaitSeenByOthers(position);
+      changes.store().follower().awaitSeenByOthers(position, List.of(inode.number()));
     }
   }
 }

@@ -10,10 +10,12 @@ import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.files.internal.session.Cluster;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
+import dev.trivet.posix.internal.HeldKeys;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequest;
 import dev.trivet.proto.sharing.MountStatus;
+import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
@@ -64,6 +66,7 @@ public final class ChangeFollower {
   private volatile long applied;
   private volatile long lastForeign;
   private volatile long seenByOthers;
+  private volatile PartlySeen partlySeen = PartlySeen.getDefaultInstance();
   private volatile MountStatus status = MountStatus.getDefaultInstance();
   private volatile long logIndex;
   private volatile boolean wasDelegated;
@@ -72,6 +75,7 @@ public final class ChangeFollower {
   private volatile boolean isPushed;
 
   private final AtomicLong lockEvents = new AtomicLong();
+  private final AtomicLong leaseWaits = new AtomicLong();
 
   // Written by the thread that follows the feed.
   private volatile long lockTurns;
@@ -238,6 +242,9 @@ public final class ChangeFollower {
         wasDelegated = wasDelegated || status.getIsDelegated();
       }
       seenByOthers = Math.max(seenByOthers, feed.getStatus().getSeenByOthers());
+      if (feed.getStatus().getPartlySeen().getPosition() >= partlySeen.getPosition()) {
+        partlySeen = feed.getStatus().getPartlySeen();
+      }
       hasNews.signalAll();
     } finally {
       lock.unlock();
@@ -257,23 +264,48 @@ public final class ChangeFollower {
   }
 
   /**
-   * Waits until no other mount can serve what this mount's changes up to a position outdated, but
-   * no longer than the {@link Caller} does.
+   * Waits until no other mount can serve what a call's changes up to a position outdated, but no
+   * longer than the {@link Caller} does.
+   *
+   * @param used the {@link HeldKeys} of the call's names and inodes. Without any, the call waits
+   *     for all changes up to the position
    */
-  public void awaitSeenByOthers(long position) {
+  public void awaitSeenByOthers(long position, List<Long> used) {
     if (seenByOthers < position) {
-      var unused = Caller.await(() -> awaitAcknowledgements(position));
+      var unused = Caller.await(() -> awaitAcknowledgements(position, used));
     }
   }
 
-  private long awaitAcknowledgements(long position) {
-    while (seenByOthers < position) {
+  private long awaitAcknowledgements(long position, List<Long> used) {
+    awaitWhileOpen(() -> seenByOthers >= position || partlySeen.getPosition() >= position);
+    if (!isSeen(position, used)) {
+      leaseWaits.addAndGet(used.isEmpty() ? 0 : 1);
+      awaitWhileOpen(() -> isSeen(position, used));
+    }
+    return position;
+  }
+
+  private void awaitWhileOpen(BooleanSupplier isDone) {
+    while (!isDone.getAsBoolean()) {
       if (cluster.isOver()) {
         throw ErrorCode.SESSION_EXPIRED.exception();
       }
-      await(() -> seenByOthers >= position, RETRY);
+      await(isDone, RETRY);
     }
-    return seenByOthers;
+  }
+
+  private boolean isSeen(long position, List<Long> used) {
+    PartlySeen partly = partlySeen;
+    return seenByOthers >= position
+        || (partly.getPosition() >= position
+            && !used.isEmpty()
+            && partly.getHeldList().stream()
+                .noneMatch(key -> key == HeldKeys.ALL || used.contains(key)));
+  }
+
+  /** How many calls have waited until a name had expired in the kernel of another mount. */
+  public long leaseWaits() {
+    return leaseWaits.get();
   }
 
   /** The position of the last applied change of another mount. */

@@ -62,7 +62,7 @@ public final class InodeAttributes {
     if (!decision.isProposed()) {
       return decision.result().getAttributes();
     }
-    changes.awaitSeen();
+    changes.awaitSeen(decision.used());
     return get(inode);
   }
 
@@ -84,7 +84,7 @@ public final class InodeAttributes {
     changes.sendFor(committed);
     Futures.join(committed);
     changes.awaitCommit(file.proposedSequence());
-    changes.awaitSeen();
+    changes.awaitSeen(List.of(change.getInode()));
     return true;
   }
 

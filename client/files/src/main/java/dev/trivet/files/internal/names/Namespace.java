@@ -69,7 +69,7 @@ public final class Namespace {
     if (decision.isProposed() && node.getUnnamed()) {
       files.adopt(made.getInode(), 1, /* isLinkable= */ true);
     } else if (decision.isProposed()) {
-      changes.awaitSeen();
+      changes.awaitSeen(decision.used());
     }
     return made;
   }
@@ -86,7 +86,7 @@ public final class Namespace {
       return made;
     }
     if (decision.isProposed()) {
-      changes.awaitSeen();
+      changes.awaitSeen(decision.used());
     }
     files.open(made.getInode());
     return made;

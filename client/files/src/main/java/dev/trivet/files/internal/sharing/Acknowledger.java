@@ -11,6 +11,7 @@ import dev.trivet.files.internal.session.Cluster;
 import dev.trivet.proto.internal.sessions.Acknowledgement;
 import dev.trivet.proto.internal.sessions.MountSessionsGrpc;
 import dev.trivet.proto.sharing.MountUpdate;
+import dev.trivet.proto.sharing.PartlySeen;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -57,6 +58,7 @@ final class Acknowledger implements RenewalAcknowledgements {
   // Confined to the thread that calls step.
   private long nextLogNanos;
   private long passedOn;
+  private PartlySeen partlyPassedOn = PartlySeen.getDefaultInstance();
 
   Acknowledger(StoredFiles store, MountUpdater updates, EntryLeases leases, OpenFiles files) {
     this.cluster = store.cluster();
@@ -76,9 +78,12 @@ final class Acknowledger implements RenewalAcknowledgements {
 
   /** The last of the applied changes that may be acknowledged. */
   long acknowledgeable(long applied) {
+    return leases.acknowledgeable(beforeDeclined(applied));
+  }
+
+  private long beforeDeclined(long applied) {
     Declined first = declined.peek();
-    return leases.acknowledgeable(
-        first == null ? applied : Math.min(applied, first.position() - 1));
+    return first == null ? applied : Math.min(applied, first.position() - 1);
   }
 
   @Override
@@ -127,7 +132,7 @@ final class Acknowledger implements RenewalAcknowledgements {
     long position = acknowledgeable(applied);
     boolean usesRenewals = follower.isRelayed() && cluster.featureLevel() >= FramedTransport.LEVEL;
     if (usesRenewals) {
-      passOn(position);
+      passOn(position, leases.partlySeen(beforeDeclined(applied)));
     }
     long now = cluster.nanoTime();
     long unlogged = position - updates.acknowledged();
@@ -151,11 +156,19 @@ final class Acknowledger implements RenewalAcknowledgements {
     return false;
   }
 
-  /** Acknowledges changes of other mounts that had to wait when the running poll began. */
-  private void passOn(long position) {
+  /**
+   * Acknowledges changes of other mounts that had to wait when the running poll began, and says
+   * which calls need not wait for the rest.
+   */
+  private void passOn(long position, PartlySeen partly) {
     long sent = Math.max(passedOn, follower.passedOn());
-    if (position > sent && follower.lastForeign() > sent) {
+    boolean hasPartly = partly.getPosition() > position && !partly.equals(partlyPassedOn);
+    if (hasPartly || (position > sent && follower.lastForeign() > sent)) {
       Acknowledgement.Builder request = Acknowledgement.newBuilder().setPosition(position);
+      if (hasPartly) {
+        request.setPartlySeen(partly);
+        partlyPassedOn = partly;
+      }
       var unused =
           cluster.call(
               MountSessionsGrpc.getAcknowledgeMethod(),

@@ -10,11 +10,10 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.NameChange;
+import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.proto.sharing.VolumeChange;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +60,6 @@ final class EntryLeases {
 
   private record Name(long parent, ByteString name) {}
 
-  /** What the acknowledgement of a change waits for. */
-  private record Revoked(long position, BooleanSupplier isOver) {}
-
   private final MetadataCache cache;
   private final Ownership ownership;
   private final LongSupplier nanoTime;
@@ -86,7 +82,7 @@ final class EntryLeases {
 
   private final Map<Thread, List<Lease>> unsent = new ConcurrentHashMap<>();
 
-  @GuardedBy("this") private final Deque<Revoked> revoked = new ArrayDeque<>();
+  @GuardedBy("this") private final HeldChanges held = new HeldChanges();
 
   @GuardedBy("this") private long delayedChanges;
 
@@ -251,10 +247,10 @@ final class EntryLeases {
         long endNanos = nanoTime.getAsLong() + leftNanos;
         outdated.add(new OutdatedName(parent, name.getName(), previous, endNanos));
       }
-      if (awaitLease(change.getPosition(), parent, present)) {
+      if (awaitLease(change.getPosition(), name, present)) {
         volatileDirectories.addAll(List.of(parent));
       }
-      if (awaitLease(change.getPosition(), parent, absent)) {
+      if (awaitLease(change.getPosition(), name, absent)) {
         // This also keeps the lease from being renewed.
         missingNames.delayed(parent);
       }
@@ -270,20 +266,22 @@ final class EntryLeases {
   }
 
   /** Returns false if there is nothing to wait for. */
-  @GuardedBy("this") private boolean awaitLease(long position, long directory, @Nullable Lease lease) {
+  @GuardedBy("this") private boolean awaitLease(long position, NameChange name, @Nullable Lease lease) {
     if (lease == null || isOver(lease)) {
       return false;
     }
-    await(position, () -> isOver(lease));
-    volatileTrees.delayed(directory);
+    held.hold(position, name, () -> isOver(lease));
+    volatileTrees.delayed(name.getParent());
     delayedChanges += position == lastDelayed ? 0 : 1;
     lastDelayed = position;
     return true;
   }
 
-  /** Must be called for each change of any mount. */
-  void observe(VolumeChange change) {
+  /** Must be called for each change of any mount, before {@link #revoke}. */
+  synchronized void observe(VolumeChange change) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
     for (NameChange name : change.getNamesList()) {
+      held.observe(change.getPosition(), name);
       if (name.getInode() != 0) {
         missingNames.added(name.getParent(), name.getName());
       }
@@ -297,7 +295,7 @@ final class EntryLeases {
    */
   synchronized void await(long position, BooleanSupplier isOver) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
-    revoked.add(new Revoked(position, isOver));
+    held.holdAll(position, isOver);
   }
 
   /** How many changes of other mounts have had to wait for a lease of this one. */
@@ -315,10 +313,13 @@ final class EntryLeases {
   /** The last of the applied changes that has outdated no name in the kernel's cache. */
   synchronized long acknowledgeable(long applied) {
     assert LockOrder.mayTake(LockRank.FRONT_END);
-    while (!revoked.isEmpty() && revoked.getFirst().isOver().getAsBoolean()) {
-      revoked.removeFirst();
-    }
-    return revoked.isEmpty() ? applied : Math.min(applied, revoked.getFirst().position() - 1);
+    return held.acknowledgeable(applied);
+  }
+
+  /** Which calls up to the applied change do not depend on such a name. */
+  synchronized PartlySeen partlySeen(long applied) {
+    assert LockOrder.mayTake(LockRank.FRONT_END);
+    return held.partlySeen(applied);
   }
 
   private boolean isOver(Lease lease) {

@@ -181,6 +181,11 @@ public final class SharedVolume {
     return parts.leases().delayedChanges();
   }
 
+  /** How many calls of this mount have waited until another one's cached name had expired. */
+  public long leaseWaits() {
+    return follower.leaseWaits();
+  }
+
   /**
    * Waits until the front end can no longer have some names that other mounts have changed, but no
    * longer than the {@link Caller} does. A result that such a name contradicts must follow this.

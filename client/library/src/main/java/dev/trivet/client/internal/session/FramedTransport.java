@@ -68,7 +68,9 @@ public final class FramedTransport implements SessionTransport {
   public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
     if (request instanceof Acknowledgement acknowledgement) {
       SessionConnection connection = main.current();
-      if (connection != null && connection.acknowledge(acknowledgement.getPosition())) {
+      if (connection != null
+          && connection.acknowledge(
+              acknowledgement.getPosition(), acknowledgement.getPartlySeen())) {
         return responseOf(method, AcknowledgementResponse.getDefaultInstance());
       }
     }

@@ -14,6 +14,7 @@ import dev.trivet.frames.internal.MessageReader;
 import dev.trivet.frames.internal.SessionFrames;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.FollowChangesRequest;
+import dev.trivet.proto.sharing.PartlySeen;
 import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -55,8 +56,6 @@ public final class SessionConnection implements AutoCloseable {
           ErrorCode.NO_LEADER,
           ErrorCode.OUTCOME_UNKNOWN,
           ErrorCode.STOPPING);
-
-  private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   /** The feeds that one request has asked for. */
   private static final class Subscription {
@@ -146,7 +145,7 @@ public final class SessionConnection implements AutoCloseable {
         send(SessionFrames.SUBSCRIBE, lastNumber, encode(request));
       }
       current = requireNonNull(subscription);
-      var unused = acknowledge(request.getAcknowledged());
+      var unused = acknowledge(request.getAcknowledged(), PartlySeen.getDefaultInstance());
       next = current.next;
     }
     try {
@@ -174,14 +173,15 @@ public final class SessionConnection implements AutoCloseable {
   }
 
   /** Acknowledges changes of the feed. Returns false if this connection does not carry it. */
-  public synchronized boolean acknowledge(long position) {
+  public synchronized boolean acknowledge(long position, PartlySeen partly) {
     if (subscription == null) {
       return false;
     }
     if (position > subscription.acknowledged
+        || partly.getPosition() != 0
         || System.nanoTime() - sentNanos > KEEP_ALIVE.toNanos()) {
       subscription.acknowledged = Math.max(subscription.acknowledged, position);
-      send(SessionFrames.ACKNOWLEDGE, subscription.acknowledged, EMPTY);
+      send(SessionFrames.ACKNOWLEDGE, subscription.acknowledged, encode(partly));
     }
     return true;
   }
