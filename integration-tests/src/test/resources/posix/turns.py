@@ -8,11 +8,17 @@ libc = ctypes.CDLL(None)
 libc.mmap.restype = ctypes.c_void_p
 
 
+def is_busy(seed):
+    """Such a directory has only files, and one mount has just changed it, so the others treat its files as new."""
+    return seed % 3 == 0
+
+
 def fill(directory, seed):
     choices = random.Random(seed)
+    kinds = ['missing', 'file', 'file'] + ['file' if is_busy(seed) else 'tree'] * 2
     os.mkdir(directory)
     for name in NAMES:
-        path, kind = f'{directory}/{name}', choices.choice(['missing', 'file', 'file', 'tree', 'tree'])
+        path, kind = f'{directory}/{name}', choices.choice(kinds)
         if kind == 'tree':
             os.makedirs(f'{path}/in-{name}')
         elif kind == 'file':
@@ -89,16 +95,21 @@ def plan_race(seed):
             return changes, orders
 
 
-def race(seed, plan, all_cached):
+def race(seed, plan, together):
     """Two mounts each make a change and then look at its names. One order must explain it all."""
     choices, (changes, orders) = random.Random(f'mounts {seed}'), plan
-    directories = [f'{mount}/{seed}' for mount in choices.sample(mounts, 2)]
-    delays, results, seen = [0, choices.choice([0, 0, 0.5])], {}, {}
+    # Busy directories share their two mounts. Otherwise one race would wait for another's leases, until its own had expired.
+    directories = [f'{mount}/{seed}' for mount in (random.Random(seeds[0]) if is_busy(seed) else choices).sample(mounts, 2)]
+    delays, results, seen = [0, choices.choice([0, 0.1, 0.1, 0.5])], {}, {}
 
     def take_part(number):
+        if number == 1 and is_busy(seed):
+            make_empty(f'{directories[number]}/other')
+            os.unlink(f'{directories[number]}/other')
+        together.wait()
         for name in NAMES:
             os.path.exists(f'{directories[number]}/{name}')
-        all_cached.wait()
+        together.wait()
         time.sleep(delays[number])
         results[number] = apply(changes[number], directories[number])
         seen[number] = {name: look(f'{directories[number]}/{name}') for name in changes[number][1]}
@@ -183,8 +194,10 @@ def in_parallel(work, items):
 
 def compare():
     plans = {seed: plan_race(seed) for seed in seeds}
-    all_cached = threading.Barrier(2 * len(seeds))
-    in_parallel(lambda seed: race(seed, plans[seed], all_cached), seeds)
+    for kind in True, False:
+        group = [seed for seed in seeds if is_busy(seed) == kind]
+        together = threading.Barrier(2 * len(group))
+        in_parallel(lambda seed: race(seed, plans[seed], together), group)
     print('raced')
     input()
     in_parallel(take_turns, seeds)

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Assumptions;
 public enum ForeignProgram {
   AWS("aws", "awscli"),
   BUSYBOX("/bin/busybox", "busybox-static"),
+  CADDY("caddy", "caddy"),
   CEPH("ceph", "ceph-common"),
   CEPH_MON("ceph-mon", "ceph-mon"),
   CEPH_OSD("ceph-osd", "ceph-osd"),
@@ -44,6 +45,7 @@ public enum ForeignProgram {
   OPENSSL("openssl", "openssl"),
   PATRONI("patroni", "patroni"),
   PATRONICTL("patronictl", "patroni"),
+  PEBBLE("pebble", "pebble"),
   PERL("/usr/bin/perl", "perl-base"),
   PHP_CGI("php-cgi", "php-cgi"),
   PROMETHEUS("prometheus", "prometheus"),
