@@ -1,9 +1,8 @@
 package dev.trivet.extents.internal.io;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 
 /**
  * CRC-64/NVME, which S3 calls CRC64NVME: polynomial 0xAD93D23594C93659, bits reflected, initial
@@ -15,8 +14,7 @@ import java.nio.ByteOrder;
 public final class Crc64Nvme {
   private static final long REFLECTED_POLYNOMIAL = Long.reverse(0xAD93D23594C93659L);
   private static final int STEP_BYTES = 2 * Long.BYTES;
-  private static final VarHandle LONGS =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+  private static final int MAX_COPIED_WORDS = 256;
 
   /** At 256 * k + b: the effect of byte b that is followed by k zero bytes. */
   private static final long[] TABLES = tables();
@@ -24,46 +22,56 @@ public final class Crc64Nvme {
   private long register = -1;
 
   public void update(byte[] bytes, int offset, int length) {
-    long crc = register;
-    int at = offset;
-    int end = offset + length;
-    for (; end - at >= STEP_BYTES; at += STEP_BYTES) {
-      crc = step(crc ^ (long) LONGS.get(bytes, at), (long) LONGS.get(bytes, at + Long.BYTES));
-    }
-    for (; at < end; at++) {
-      crc = TABLES[(int) ((crc ^ bytes[at]) & 255)] ^ crc >>> 8;
-    }
-    register = crc;
+    update(ByteBuffer.wrap(bytes, offset, length));
   }
 
   /** Adds the remaining bytes of a buffer, whose position does not change. */
   public void update(ByteBuffer buffer) {
     ByteBuffer bytes = buffer.slice().order(ByteOrder.LITTLE_ENDIAN);
     int end = bytes.limit() & -STEP_BYTES;
+    LongBuffer source = bytes.asLongBuffer().limit(end / Long.BYTES);
+    // Without the optimizing compiler, reading each word from the buffer costs more than a copy.
+    long[] words = new long[Math.min(source.limit(), MAX_COPIED_WORDS)];
     long crc = register;
-    for (int at = 0; at < end; at += STEP_BYTES) {
-      crc = step(crc ^ bytes.getLong(at), bytes.getLong(at + Long.BYTES));
+    while (source.hasRemaining()) {
+      int count = Math.min(source.remaining(), words.length);
+      source.get(words, 0, count);
+      crc = steps(crc, words, count);
+    }
+    for (int at = end; at < bytes.limit(); at++) {
+      crc = TABLES[(int) ((crc ^ bytes.get(at)) & 255)] ^ crc >>> 8;
     }
     register = crc;
-    byte[] rest = new byte[bytes.limit() - end];
-    bytes.get(end, rest);
-    update(rest, 0, rest.length);
   }
 
-  /** The second word's lookups do not depend on the previous step, so the CPU overlaps them. */
-  private static long step(long first, long second) {
-    return lookUp(first, 8 * 256) ^ lookUp(second, 0);
-  }
-
-  private static long lookUp(long x, int base) {
-    return TABLES[base + 7 * 256 + (int) (x & 255)]
-        ^ TABLES[base + 6 * 256 + (int) (x >>> 8 & 255)]
-        ^ TABLES[base + 5 * 256 + (int) (x >>> 16 & 255)]
-        ^ TABLES[base + 4 * 256 + (int) (x >>> 24 & 255)]
-        ^ TABLES[base + 3 * 256 + (int) (x >>> 32 & 255)]
-        ^ TABLES[base + 2 * 256 + (int) (x >>> 40 & 255)]
-        ^ TABLES[base + 256 + (int) (x >>> 48 & 255)]
-        ^ TABLES[base + (int) (x >>> 56)];
+  /**
+   * The second word's lookups do not depend on the previous step, so the CPU overlaps them. They
+   * are written out, because the quick compiler would not inline a method of that size.
+   */
+  private static long steps(long start, long[] words, int count) {
+    long crc = start;
+    for (int i = 0; i < count; i += 2) {
+      long first = crc ^ words[i];
+      long second = words[i + 1];
+      crc =
+          TABLES[7 * 256 + ((int) second & 255)]
+              ^ TABLES[6 * 256 + ((int) (second >>> 8) & 255)]
+              ^ TABLES[5 * 256 + ((int) (second >>> 16) & 255)]
+              ^ TABLES[4 * 256 + ((int) (second >>> 24) & 255)]
+              ^ TABLES[3 * 256 + ((int) (second >>> 32) & 255)]
+              ^ TABLES[2 * 256 + ((int) (second >>> 40) & 255)]
+              ^ TABLES[256 + ((int) (second >>> 48) & 255)]
+              ^ TABLES[(int) (second >>> 56) & 255]
+              ^ TABLES[15 * 256 + ((int) first & 255)]
+              ^ TABLES[14 * 256 + ((int) (first >>> 8) & 255)]
+              ^ TABLES[13 * 256 + ((int) (first >>> 16) & 255)]
+              ^ TABLES[12 * 256 + ((int) (first >>> 24) & 255)]
+              ^ TABLES[11 * 256 + ((int) (first >>> 32) & 255)]
+              ^ TABLES[10 * 256 + ((int) (first >>> 40) & 255)]
+              ^ TABLES[9 * 256 + ((int) (first >>> 48) & 255)]
+              ^ TABLES[8 * 256 + ((int) (first >>> 56) & 255)];
+    }
+    return crc;
   }
 
   /** The checksum of all bytes so far; 0 before the first. */
