@@ -26,8 +26,11 @@ final class KernelCacheRacesIT extends KernelMounts {
       a, b, c = map(Path, mounts)
       def begin(source, target):
           # Returns when the cluster has made a rename, whose call then waits for the first mount.
+          # A listing would not do, because it would wait for leases of its own.
+          changed = lambda: (c / source).parent.stat().st_mtime_ns
+          before = changed()
           threading.Thread(target=os.rename, args=(b / source, b / target)).start()
-          while Path(source).name in os.listdir((c / source).parent): time.sleep(0.005)
+          while changed() == before: time.sleep(0.005)
       """;
 
   private List<Mounted> mounts = List.of();
