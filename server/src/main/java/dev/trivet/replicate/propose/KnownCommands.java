@@ -34,17 +34,24 @@ final class KnownCommands {
       throw ErrorCode.MEMBER_TOO_OLD.exception(
           "the leader supports feature levels up to " + FeatureLevel.HIGHEST + ", not " + level);
     }
-    if (isPlainKeyWrite(command) || !hasUnknownEtcdFields(command)) {
+    if (isPlainKeyWrite(command)) {
       return command;
     }
+    Command known;
     try {
-      return DiscardUnknownFieldsParser.wrap(Command.parser()).parseFrom(command.toByteString());
+      known = DiscardUnknownFieldsParser.wrap(Command.parser()).parseFrom(command.toByteArray());
     } catch (InvalidProtocolBufferException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the request cannot be parsed", e);
     }
+    // Parsing costs much less than reflection, which only has to say whose fields are unknown.
+    if (known.getSerializedSize() == command.getSerializedSize()) {
+      return command;
+    }
+    requireKnownOwnFields(command);
+    return known;
   }
 
-  /** The most frequent commands, checked without the cost of protobuf reflection. */
+  /** The most frequent commands, checked without the cost of parsing them again. */
   private static boolean isPlainKeyWrite(Command command) {
     boolean isKindKnown =
         switch (command.getKindCase()) {
@@ -80,10 +87,9 @@ final class KnownCommands {
   }
 
   /** Throws at the first unknown field of one of Trivet's own messages. */
-  private static boolean hasUnknownEtcdFields(Message message) {
-    boolean isFound = !isKnown(message);
+  private static void requireKnownOwnFields(Message message) {
     String type = message.getDescriptorForType().getFullName();
-    if (isFound && type.startsWith(OWN_PACKAGE)) {
+    if (!isKnown(message) && type.startsWith(OWN_PACKAGE)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "this node's version does not know the fields "
               + message.getUnknownFields().asMap().keySet()
@@ -93,10 +99,9 @@ final class KnownCommands {
     for (Object value : message.getAllFields().values()) {
       for (Object element : value instanceof List<?> list ? list : List.of(value)) {
         if (element instanceof Message inner) {
-          isFound |= hasUnknownEtcdFields(inner);
+          requireKnownOwnFields(inner);
         }
       }
     }
-    return isFound;
   }
 }

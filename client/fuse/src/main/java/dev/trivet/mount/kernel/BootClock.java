@@ -1,8 +1,10 @@
 package dev.trivet.mount.kernel;
 
-import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 
 /**
  * The time since boot, including time spent suspended. {@link System#nanoTime} stops during a
@@ -12,19 +14,30 @@ public final class BootClock {
   private static final int CLOCK_BOOTTIME = 7;
   private static final long NANOS = 1_000_000_000L;
 
+  /** Each FUSE request reads the clock, so the call uses no native memory and captures no errno. */
+  @SuppressWarnings("restricted")
+  private static final MethodHandle CLOCK_GETTIME =
+      Linker.nativeLinker()
+          .downcallHandle(
+              Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
+              FunctionDescriptor.of(
+                  ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
+              Linker.Option.critical(/* allowHeapAccess= */ true));
+
   private BootClock() {}
 
   /** Monotonic nanoseconds. */
   public static long nanoTime() {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(Libc.CALL_STATE);
-      MemorySegment time = arena.allocate(ValueLayout.JAVA_LONG, 2);
-      int result = Libc.clockGetTime(state, CLOCK_BOOTTIME, time);
-      if (result != 0) {
-        throw new IllegalStateException("there is no CLOCK_BOOTTIME: errno " + -result);
-      }
-      return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * NANOS
-          + time.getAtIndex(ValueLayout.JAVA_LONG, 1);
+    long[] time = new long[2];
+    int result;
+    try {
+      result = (int) CLOCK_GETTIME.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
+    } catch (Throwable e) {
+      throw new IllegalStateException("failed to call clock_gettime", e);
     }
+    if (result != 0) {
+      throw new IllegalStateException("there is no CLOCK_BOOTTIME");
+    }
+    return time[0] * NANOS + time[1];
   }
 }

@@ -36,8 +36,6 @@ final class Libc {
       function("mount", FunctionDescriptor.of(INT, POINTER, POINTER, POINTER, LONG, POINTER));
   private static final MethodHandle UMOUNT2 =
       function("umount2", FunctionDescriptor.of(INT, POINTER, INT));
-  private static final MethodHandle CLOCK_GETTIME =
-      function("clock_gettime", FunctionDescriptor.of(INT, INT, POINTER));
 
   /** Takes the function's address first. */
   @SuppressWarnings("restricted")
@@ -99,17 +97,6 @@ final class Libc {
   static int umount2(MemorySegment state, MemorySegment directory, int flags) {
     try {
       return (int) orErrno((int) UMOUNT2.invokeExact(state, directory, flags), state);
-    } catch (Throwable e) {
-      throw broken(e);
-    }
-  }
-
-  /**
-   * @param time gets seconds and nanoseconds, 8 bytes each
-   */
-  static int clockGetTime(MemorySegment state, int clock, MemorySegment time) {
-    try {
-      return (int) orErrno((int) CLOCK_GETTIME.invokeExact(state, clock, time), state);
     } catch (Throwable e) {
       throw broken(e);
     }
