@@ -10,7 +10,6 @@ import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
@@ -60,7 +59,7 @@ final class AcknowledgementRelay {
   /** The status of a mount, as if these acknowledgements were in the log. */
   synchronized MountStatus status(VolumeMounts stored, SessionRecord session) {
     VolumeMounts.Builder mounts = stored.toBuilder();
-    Map<Mount.Builder, PartlySeen> ahead = new IdentityHashMap<>(0);
+    IdentityHashMap<Mount.Builder, PartlySeen> ahead = new IdentityHashMap<>(0);
     for (Mount.Builder mount : mounts.getMountsBuilderList()) {
       Poll poll = polls.get(mount.getSessionId());
       if (poll != null && poll.volume() == session.getVolumeId()) {
