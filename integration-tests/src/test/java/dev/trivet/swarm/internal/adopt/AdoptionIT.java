@@ -177,9 +177,11 @@ final class AdoptionIT {
     assertThat(server.shell(state)).isEqualTo(before);
   }
 
+  /** With spares, the task of any slot may be the one that runs. */
   private String in(String service, String script) {
     return server.shell(
-        "docker exec $(docker ps -qf name=%s.1) sh -ec %s".formatted(service, Names.quote(script)));
+        "docker exec $(docker ps -qf label=com.docker.swarm.service.name=%s) sh -ec %s"
+            .formatted(service, Names.quote(script)));
   }
 
   private static String wayBack(String output) {

@@ -7,6 +7,7 @@ import dev.trivet.archive.VolumeExport;
 import dev.trivet.archive.VolumeImport;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.node.InProcessCluster;
+import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.swarm.internal.Steps;
@@ -102,6 +103,30 @@ final class VolumeCopyTest {
       volumes.fill(volume, false, "volumes");
       assertThat(client.volumes().get("data").getUsedBytes()).isPositive();
       assertThat(client.volumes().trash()).map(VolumeRecord::getId).containsExactly(first.getId());
+    }
+  }
+
+  @Test
+  void dataThatDoesNotFitIsRejectedButHolesNeedNoRoom(@TempDir Path directory) throws IOException {
+    Path source = Files.createDirectory(directory.resolve("source"));
+    Plan.Volume volume = new Plan.Volume("data", source, false, false, Set.of("app"));
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect()) {
+      NewVolumes volumes =
+          new NewVolumes(
+              client, new Tar(), new Steps(System.out::println, Duration.ofMinutes(1), false));
+      ClusterSpace space =
+          ClusterSpace.newBuilder().setTotalBytes(9 << 20).setAvailableBytes(1 << 20).build();
+      shell(source, "truncate -s 5M sparse");
+      volumes.requireRoom(List.of(volume), space);
+
+      shell(source, "head -c 2M /dev/urandom >full; sync full");
+
+      assertThatThrownBy(() -> volumes.requireRoom(List.of(volume), space))
+          .hasMessageContaining("needs 2.0 MiB, and the cluster has room for 1.0 MiB");
     }
   }
 

@@ -23,8 +23,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of {@code trivet swarm adopt}. Whatever can fail early comes before the downtime. */
@@ -116,6 +118,7 @@ public final class Adoption {
             old.wayBack(stack, request.source().files(), containers));
     if (earlier.isPresent() && isDeployed(earlier.get())) {
       if (!project.isStack()) {
+        requireCurrentCopy(earlier.get(), containers);
         failOn(
             containers.stream()
                 .filter(Container::isRunning)
@@ -134,8 +137,7 @@ public final class Adoption {
       return result;
     }
     requireStack(earlier.isPresent());
-    Set<String> jobs =
-        earlier.map(Checkpoint::jobs).orElseGet(() -> OldContainers.jobsAmong(containers));
+    Set<String> jobs = earlier.map(Checkpoint::jobs).orElseGet(() -> Jobs.endedAmong(containers));
     Plan plan =
         Planner.plan(
             project,
@@ -148,6 +150,7 @@ public final class Adoption {
       String owner = cluster.logIn() ? driverUser() : "";
       NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress);
       Checkpoint checkpoint = claimVolumes(plan, earlier, jobs, volumes);
+      volumes.requireRoom(plan.volumes(), cluster.client().cluster().status().getSpace());
       if (!progress.isDryRun()) {
         user.confirm(
             "Stop %s, copy its data and deploy the stack %s?".formatted(project.name(), stack));
@@ -163,12 +166,29 @@ public final class Adoption {
               plan.volumes()
                   .forEach(volume -> volumes.fill(volume, checkpoint.mayBeInUse(), owner));
               failOn(old.otherWriters(plan, List.of()));
-              checkpoint.inUse().write(daemon, stack);
+              checkpoint.inUse(old.find()).write(daemon, stack);
               deploy();
             });
       }
     }
     return result;
+  }
+
+  private void requireCurrentCopy(Checkpoint checkpoint, List<Container> containers) {
+    List<String> names =
+        containers.stream().filter(checkpoint::hasRunSinceTheCopy).map(Container::name).toList();
+    if (!names.isEmpty()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          """
+          %s has run since the copy, so the old data and the stack's may each have writes that the other lacks. Choose one:
+            to copy the old data again, run 'docker stack rm %s' and 'trivet volume rm' for %s, and then this command
+            to keep the stack's data, stop the old containers and run 'docker config rm %s'"""
+              .formatted(
+                  String.join(", ", names),
+                  stack,
+                  String.join(", ", new TreeSet<>(checkpoint.volumes())),
+                  Checkpoint.nameOf(stack)));
+    }
   }
 
   private String origin() {
@@ -256,7 +276,10 @@ public final class Adoption {
     section(show, "Mounts", plan.mounts());
     section(
         show, "Images that are copied to every server", List.copyOf(plan.localImages().keySet()));
-    section(show, "What changes", plan.notes());
+    section(
+        show,
+        "What changes",
+        Stream.concat(plan.notes().stream(), old.otherReaders(plan, old.find()).stream()).toList());
     failOn(plan.obstacles());
     boolean hasEdits = file.write(plan);
     section(
@@ -324,7 +347,11 @@ public final class Adoption {
             .toList());
     plan.volumes().forEach(volume -> claimed.add(volume.name()));
     return new Checkpoint(
-        origin(), claimed, jobs, !existing.isEmpty() && earlier.orElseThrow().mayBeInUse());
+        origin(),
+        claimed,
+        jobs,
+        !existing.isEmpty() && earlier.orElseThrow().mayBeInUse(),
+        Set.of());
   }
 
   /** The way back is shown first, so that it is on the screen however the command ends. */

@@ -7,9 +7,11 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.docker.internal.api.SwarmConfig;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * How far an unfinished adoption has come. It is the label of a swarm config, because a label can
@@ -19,8 +21,14 @@ import java.util.Set;
  * @param volumes those that the adoption has created, or is about to
  * @param jobs see {@link Inventory}; once all containers are stopped, Docker no longer tells
  * @param mayBeInUse whether the deployment has begun, so that the volumes may hold the newest data
+ * @param copiedRuns the {@linkplain Container#run runs} whose data was copied; empty if unknown
  */
-record Checkpoint(String origin, Set<String> volumes, Set<String> jobs, boolean mayBeInUse) {
+record Checkpoint(
+    String origin,
+    Set<String> volumes,
+    Set<String> jobs,
+    boolean mayBeInUse,
+    Set<String> copiedRuns) {
   private static final String LABEL = "trivet.adopt";
 
   static String nameOf(String stack) {
@@ -36,18 +44,36 @@ record Checkpoint(String origin, Set<String> volumes, Set<String> jobs, boolean 
                     state.text("origin"),
                     Set.copyOf(state.texts("volumes")),
                     Set.copyOf(state.texts("jobs")),
-                    state.flag("may_be_in_use")));
+                    state.flag("may_be_in_use"),
+                    Set.copyOf(state.texts("copied_runs"))));
   }
 
-  Checkpoint inUse() {
-    return new Checkpoint(origin, volumes, jobs, true);
+  /** The data of these stopped containers is copied. */
+  Checkpoint inUse(List<Container> containers) {
+    Set<String> runs =
+        containers.stream().flatMap(each -> each.run().stream()).collect(Collectors.toSet());
+    return new Checkpoint(origin, volumes, jobs, true, runs);
+  }
+
+  boolean hasRunSinceTheCopy(Container container) {
+    return !copiedRuns.isEmpty()
+        && container.run().filter(run -> !copiedRuns.contains(run)).isPresent();
   }
 
   void write(Daemon manager, String stack) {
     Json state =
         Json.of(
             Map.of(
-                "origin", origin, "volumes", volumes, "jobs", jobs, "may_be_in_use", mayBeInUse));
+                "origin",
+                origin,
+                "volumes",
+                volumes,
+                "jobs",
+                jobs,
+                "may_be_in_use",
+                mayBeInUse,
+                "copied_runs",
+                copiedRuns));
     Json spec =
         Json.object()
             .put("Name", nameOf(stack))

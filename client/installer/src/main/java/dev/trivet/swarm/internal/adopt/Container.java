@@ -2,7 +2,9 @@ package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.internal.api.DockerContainer;
 import dev.trivet.swarm.docker.internal.api.MountPoint;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** An old container of a service, as Docker inspects it. */
 public record Container(String service, DockerContainer inspected) {
@@ -17,6 +19,12 @@ public record Container(String service, DockerContainer inspected) {
   /** Also while it is paused or restarts. */
   boolean isRunning() {
     return inspected.state().isRunning();
+  }
+
+  /** Identifies its last start; empty if it has had none. */
+  Optional<String> run() {
+    Instant startedAt = inspected.state().startedAt();
+    return Optional.of(id() + "@" + startedAt).filter(_ -> startedAt.isAfter(Instant.EPOCH));
   }
 
   /** Its volumes and bind mounts. */

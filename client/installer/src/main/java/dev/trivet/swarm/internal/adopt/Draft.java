@@ -23,6 +23,9 @@ final class Draft {
   /** Whether its data keeps it on one server. */
   boolean isPinned;
 
+  /** See {@link Jobs}. */
+  boolean isJob;
+
   Draft(String name, Json source, List<Container> containers) {
     this.name = name;
     this.source = source;

@@ -23,6 +23,8 @@ final class FailoverAdvice {
   private static final Pattern DATABASE_FILE =
       Pattern.compile("PG_VERSION|ibdata1|WiredTiger|.*\\.(sqlite3?|db-wal)");
   private static final Pattern PIN = Pattern.compile("\\s*node\\.(hostname|id)\\s*==.*");
+  private static final Pattern ON_WORKERS =
+      Pattern.compile("(?i)\\s*node\\.role\\s*(==\\s*worker|!=\\s*manager)\\s*");
 
   /** Known by the last part of the image's name, or by a variable that the official image sets. */
   private enum Database {
@@ -42,12 +44,10 @@ final class FailoverAdvice {
   }
 
   private final ComposeProject project;
-  private final Inventory inventory;
   private final Findings findings;
 
-  FailoverAdvice(ComposeProject project, Inventory inventory, Findings findings) {
+  FailoverAdvice(ComposeProject project, Findings findings) {
     this.project = project;
-    this.inventory = inventory;
     this.findings = findings;
   }
 
@@ -68,19 +68,27 @@ final class FailoverAdvice {
         .findFirst();
   }
 
-  /** For a service as Compose resolved it. */
-  static boolean isDatabase(Json service) {
-    return databaseOf(service, Map.of()).isPresent();
+  /** A job uses a database's image only for its client programs. */
+  private static Optional<Database> databaseOf(Draft service) {
+    return service.isJob ? Optional.empty() : databaseOf(service.source, service.imageVariables());
   }
 
-  /** A database that may move gets a spare on each of two other servers. */
+  /** For a service as Compose resolved it, and one of its containers. */
+  static boolean isDatabase(Json service, Container container) {
+    return databaseOf(service, Settings.entries(container.inspected().environment())).isPresent();
+  }
+
+  /** A database that may move between the managers gets a spare on each of two others. */
   static boolean getsSpares(Draft service) {
-    return !service.isPinned && databaseOf(service.source, service.imageVariables()).isPresent();
+    return !service.isPinned
+        && databaseOf(service).isPresent()
+        && service.source.texts("deploy", "placement", "constraints").stream()
+            .noneMatch(ON_WORKERS.asMatchPredicate());
   }
 
   /** Whether the service is a database, and writes its files to this volume of the stack. */
   static boolean keepsDatabaseIn(Draft service, String key) {
-    return databaseOf(service.source, service.imageVariables()).isPresent()
+    return databaseOf(service).isPresent()
         && service.target.list("volumes").stream()
             .map(Mount::parse)
             .filter(mount -> mount.source().equals(key) && !mount.isReadOnly())
@@ -124,7 +132,7 @@ final class FailoverAdvice {
     if (!volumes.isEmpty() && !service.isPinned) {
       unpin(service);
     }
-    Optional<Database> database = databaseOf(service.source, service.imageVariables());
+    Optional<Database> database = databaseOf(service);
     if (database.isEmpty() || volumes.isEmpty()) {
       return;
     }
@@ -155,25 +163,17 @@ final class FailoverAdvice {
   private void restartQuickly(Draft service) {
     Json policy = service.target.child("deploy", "restart_policy");
     if (!policy.has("condition")) {
-      boolean isJob = !project.isStack() && isJob(service);
-      policy.put("condition", isJob ? "on-failure" : "any");
-      if (isJob) {
-        findings.note("%s: it counts as a job, which starts again only if it fails", service.name);
-      }
+      policy.put("condition", service.isJob ? "on-failure" : "any");
+    }
+    if (service.isJob && !policy.text("condition").equals("any")) {
+      service.target.child("deploy", "labels").put(Jobs.LABEL, "true");
+      findings.note(
+          "%s: it counts as a job, which runs once more, and again only if it fails; to prevent that, set its replicas to 0 in the stack file",
+          service.name);
     }
     if (!policy.has("delay")) {
       policy.put("delay", "1s");
     }
-  }
-
-  private boolean isJob(Draft service) {
-    boolean isAwaited =
-        project.services().values().stream()
-            .map(other -> other.text("depends_on", service.name, "condition"))
-            .anyMatch("service_completed_successfully"::equals);
-    return isAwaited
-        || (inventory.jobs().contains(service.name)
-            && !service.source.text("restart").matches("always|unless-stopped"));
   }
 
   private void unpin(Draft service) {

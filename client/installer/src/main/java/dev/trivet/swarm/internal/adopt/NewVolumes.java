@@ -3,6 +3,7 @@ package dev.trivet.swarm.internal.adopt;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UpdateVolume;
@@ -41,6 +42,22 @@ final class NewVolumes {
     }
   }
 
+  /** Fails if the copies would not fit. Those of an earlier run have their space already. */
+  void requireRoom(List<Plan.Volume> volumes, ClusterSpace space) {
+    long needed =
+        volumes.stream()
+            .filter(volume -> !exists(volume.name()))
+            .mapToLong(volume -> VolumeCopy.storedBytes(sourceOf(volume)))
+            .sum();
+    // A total of zero means that the members have not reported their disks.
+    if (space.getTotalBytes() > 0 && needed > space.getAvailableBytes()) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "the data needs %s, and the cluster has room for %s; add space, or leave some data with --keep-local"
+              .formatted(
+                  VolumeCopy.mebibytes(needed), VolumeCopy.mebibytes(space.getAvailableBytes())));
+    }
+  }
+
   /**
    * Makes the volume equal its source. An earlier copy is kept if it still does.
    *
@@ -55,7 +72,7 @@ final class NewVolumes {
     }
     if (!exists(name)) {
       var _ = client.volumes().create(CreateVolumeRequest.newBuilder().setName(name).build());
-      copy.copy(source, name);
+      copyOrPurge(source, name);
       Optional<String> difference = copy.compare(source, name);
       if (difference.isPresent()) {
         throw ErrorCode.CHECK_FAILED.exception(
@@ -76,6 +93,22 @@ final class NewVolumes {
     }
     var _ = client.volumes().update(settings.build());
     progress.say(name + " equals " + source);
+  }
+
+  /** A partial copy may have filled the disks, where it would stop every other application. */
+  private void copyOrPurge(Path source, String name) {
+    try {
+      copy.copy(source, name);
+    } catch (TrivetException e) {
+      try {
+        var _ = client.volumes().delete(name, /* purge= */ true);
+      } catch (TrivetException failure) {
+        progress.say(
+            "failed to remove the partial copy (%s); run 'trivet volume rm --purge %s'"
+                .formatted(failure.getMessage(), name));
+      }
+      throw e;
+    }
   }
 
   private void discard(String name, String difference, boolean mayBeInUse) {

@@ -18,7 +18,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -34,6 +36,11 @@ final class OldContainers {
   private static final String HOLDER_LABEL = "trivet.adopt.stack";
   private static final String HELD_LABEL = "trivet.adopt.service";
   private static final long DATABASE_STOP_SECONDS = 60;
+  private static final long KILLED = 137;
+
+  /** These restart policies would start a stopped container with Docker, beside the stack. */
+  private static final Map<String, String> POLICIES_WHILE_STOPPED =
+      Map.of("always", "unless-stopped", "on-failure", "no");
 
   private final SwarmSession session;
   private final Daemon daemon;
@@ -88,15 +95,6 @@ final class OldContainers {
     return new Container(service, session.docker().container(summary.id()));
   }
 
-  /** The services that have ended by themselves while others go on running. */
-  static Set<String> jobsAmong(List<Container> containers) {
-    boolean isUp = containers.stream().anyMatch(Container::isRunning);
-    return containers.stream()
-        .filter(each -> isUp && each.inspected().state().hasSucceeded())
-        .map(Container::service)
-        .collect(Collectors.toSet());
-  }
-
   /** See {@link Inventory}. */
   Map<String, String> elsewhere(String nodeId) {
     Map<String, String> hostnames =
@@ -126,7 +124,32 @@ final class OldContainers {
 
   /** The running containers, other than these, that can write to a directory which is copied. */
   List<String> otherWriters(Plan plan, List<Container> own) {
-    List<String> problems = new ArrayList<>();
+    return otherUsers(
+        plan,
+        own,
+        MountPoint::isWritable,
+        (other, source) ->
+            "the container %s also writes to %s; stop it, or use --keep-local"
+                .formatted(other, source));
+  }
+
+  /** The same for those that only read it, such as a backup job. */
+  List<String> otherReaders(Plan plan, List<Container> own) {
+    return otherUsers(
+        plan,
+        own,
+        mount -> !mount.isWritable(),
+        (other, source) ->
+            "the container %s reads %s, and will go on seeing the old data"
+                .formatted(other, source));
+  }
+
+  private List<String> otherUsers(
+      Plan plan,
+      List<Container> own,
+      Predicate<MountPoint> isMeant,
+      BiFunction<String, Path, String> sentence) {
+    List<String> found = new ArrayList<>();
     for (ContainerSummary other : session.docker().containers(DockerApi.ALL)) {
       if (own.stream().anyMatch(container -> container.id().equals(other.id()))) {
         continue;
@@ -136,18 +159,16 @@ final class OldContainers {
         for (Plan.Volume volume : plan.volumes()) {
           Path source = volume.source();
           if (source != null
-              && mount.isWritable()
+              && isMeant.test(mount)
               && ((path.isAbsolute() && Storage.real(path).startsWith(Storage.real(source)))
                   || (!mount.name().isEmpty()
                       && source.endsWith(Path.of(mount.name(), "_data"))))) {
-            problems.add(
-                "the container %s also writes to %s; stop it, or use --keep-local"
-                    .formatted(other.name(), source));
+            found.add(sentence.apply(other.name(), source));
           }
         }
       }
     }
-    return problems;
+    return found;
   }
 
   /** Those of a stack that have no data to copy go on running until it is deployed. */
@@ -164,7 +185,8 @@ final class OldContainers {
   }
 
   private boolean isDatabase(Container container) {
-    return FailoverAdvice.isDatabase(project.model().at("services", container.service()));
+    return FailoverAdvice.isDatabase(
+        project.model().at("services", container.service()), container);
   }
 
   void stop(List<Container> containers) {
@@ -178,10 +200,9 @@ final class OldContainers {
 
   private void stopContainer(Container container) {
     String path = "/containers/" + container.id();
-    if (container.inspected().restartPolicy().equals("always")) {
-      // Otherwise it would start again with Docker, beside the stack.
-      daemon.post(
-          path + "/update", Json.of(Map.of("RestartPolicy", Map.of("Name", "unless-stopped"))));
+    String policy = POLICIES_WHILE_STOPPED.get(container.inspected().restartPolicy());
+    if (policy != null) {
+      daemon.post(path + "/update", Json.of(Map.of("RestartPolicy", Map.of("Name", policy))));
     }
     if (container.isRunning()) {
       long configured = container.inspected().stopTimeoutSeconds();
@@ -196,6 +217,14 @@ final class OldContainers {
             .change(
                 "stop " + container.name(),
                 () -> patient.require("POST", path + "/stop" + query, null));
+      }
+      if (isDatabase(container)
+          && session.docker().container(container.id()).state().exitCode() == KILLED) {
+        session
+            .progress()
+            .say(
+                "warning: %s was killed, so the stack's database will first recover, as after a crash"
+                    .formatted(container.name()));
       }
     }
   }
@@ -254,15 +283,18 @@ final class OldContainers {
         "while docker ps -qf label=%s=%s | grep -q .; do sleep 1; done"
             .formatted(STACK_LABEL, stack));
     commands.add("docker start " + namesOf(own));
-    List<Container> always =
-        own.stream()
-            .filter(
-                each ->
-                    project.model().text("services", each.service(), "restart").equals("always"))
-            .toList();
-    if (!always.isEmpty()) {
-      commands.add("docker update --restart always " + namesOf(always));
-    }
+    own.stream()
+        .collect(
+            Collectors.groupingBy(
+                each -> project.model().text("services", each.service(), "restart"),
+                TreeMap::new,
+                Collectors.toList()))
+        .forEach(
+            (policy, group) -> {
+              if (policy.matches("always|on-failure(:\\d+)?")) {
+                commands.add("docker update --restart %s %s".formatted(policy, namesOf(group)));
+              }
+            });
     return commands;
   }
 

@@ -23,6 +23,9 @@ public final class Planner {
 
   private static final String SWARM_NAME = "[a-zA-Z0-9]([\\w-]{0,61}[a-zA-Z0-9])?";
 
+  /** Compose takes these from the Docker client's settings, or makes them up. */
+  private static final String ADDED_VARIABLES = "(?i)(https?|ftp|no|all)_proxy|affinity:.*";
+
   /**
    * What the user has chosen.
    *
@@ -59,12 +62,16 @@ public final class Planner {
         .forEach(
             (name, source) -> drafts.add(new Draft(name, source, inventory.containersOf(name))));
     for (Draft service : drafts) {
+      service.isJob = Jobs.isJob(project, inventory.jobs(), service.name);
       chooseImage(service);
       new Settings(project.isStack(), findings).convert(service);
       files.convertDeclared(service);
       storage.convert(service);
       networks.convert(service);
       service.containers.forEach(container -> compare(service, container));
+      if (!project.isStack()) {
+        HealthChecks.check(service, findings);
+      }
     }
     List<Plan.Volume> volumes = storage.finish();
     Json document =
@@ -89,7 +96,7 @@ public final class Planner {
   }
 
   private Json advise(List<Draft> drafts, List<Plan.Volume> volumes, Networks networks) {
-    FailoverAdvice advice = new FailoverAdvice(project, inventory, findings);
+    FailoverAdvice advice = new FailoverAdvice(project, findings);
     Json services = Json.object();
     for (Draft service : drafts) {
       List<Plan.Volume> own =
@@ -188,6 +195,15 @@ public final class Planner {
         (key, value) -> {
           if (!value.equals(actual.get(key)) && !(project.isStack() && value.contains("{{"))) {
             findings.mismatch("%s: its container has another value for %s", service.name, key);
+          }
+        });
+    actual.forEach(
+        (key, value) -> {
+          if (service.image != null
+              && !expected.containsKey(key)
+              && !value.equals(defaults.get(key))
+              && !key.matches(ADDED_VARIABLES)) {
+            findings.mismatch("%s: its container has %s, and the files do not", service.name, key);
           }
         });
     Map<String, String> mounted = new HashMap<>();

@@ -138,6 +138,9 @@ final class Storage {
               : path.subpath(Math.max(0, path.getNameCount() - 2), path.getNameCount());
       Path directory = Files.exists(path) ? path : null;
       copy(service, mount, new Data(path.toString(), name.toString(), directory));
+      findings.note(
+          "%s is copied once, so programs of this server that write or read it no longer share it with the stack: docs/how-to/adopt.md#after-the-move",
+          path);
     } else {
       findings.obstacle(
           "%s: %s is a socket or a device, or only root can see it; run as root, or use --keep-local %s",
@@ -234,8 +237,11 @@ final class Storage {
             directory == null ? data.label() : real(directory).toString(), _ -> create(data));
     volume.users.add(service);
     volume.isWritten |= !mount.isReadOnly();
-    // Docker would fill an empty volume from the image, but not an empty directory.
-    service.append(mount.from("volume", volume.key, mount.type().equals("bind")), "volumes");
+    // Docker would fill an empty volume from the image, but not an empty directory. The option that
+    // prevents this would lock the containers of spares.
+    boolean skipsImageFiles =
+        mount.type().equals("bind") && !(FailoverAdvice.getsSpares(service) && hasFiles(directory));
+    service.append(mount.from("volume", volume.key, skipsImageFiles), "volumes");
     String server = inventory.elsewhere().get(service.name);
     if (server != null) {
       findings.obstacle(
@@ -245,6 +251,11 @@ final class Storage {
       findings.mismatch("%s: %s does not exist on this server", service.name, data.label());
     }
     report(service, mount, "%s is copied to the volume %s".formatted(data.label(), volume.name));
+  }
+
+  private static boolean hasFiles(@Nullable Path directory) {
+    String[] names = directory == null ? null : directory.toFile().list();
+    return names != null && names.length > 0;
   }
 
   /** Docker prefers a local volume to a Trivet volume of the same name, so the name is new. */

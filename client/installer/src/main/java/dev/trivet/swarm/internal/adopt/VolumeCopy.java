@@ -17,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,6 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Copies a directory into a volume, and compares the two. GNU tar reads the directory, because
@@ -65,7 +68,8 @@ final class VolumeCopy {
   /**
    * Measures a directory, which may be in use.
    *
-   * @throws TrivetException LOCAL_IO if a part of it cannot be read
+   * @throws TrivetException LOCAL_IO if a part of it cannot be read; CHECK_FAILED if a volume
+   *     cannot hold a file's time
    */
   static Size measure(Path directory) {
     try {
@@ -78,6 +82,15 @@ final class VolumeCopy {
               .formatted(directory, e),
           e);
     }
+  }
+
+  /** What a directory takes without its holes, and with each hard link counted once. */
+  static long storedBytes(Path directory) {
+    Program.Result usage = Program.run(List.of("du", "-sk", "."), directory, VARIABLES);
+    // It also prints a total, and fails, if the application removes a file meanwhile.
+    Matcher total = Pattern.compile("\\d+").matcher(usage.output());
+    long bytes = measure(directory).bytes();
+    return total.lookingAt() ? Math.min(bytes, Long.parseLong(total.group()) << 10) : bytes;
   }
 
   private static final class Measurement extends SimpleFileVisitor<Path> {
@@ -96,6 +109,7 @@ final class VolumeCopy {
         if (!Files.isReadable(file) && Files.exists(file)) {
           throw new AccessDeniedException(file.toString());
         }
+        requireStorableTime(file, attributes.lastModifiedTime());
         bytes += attributes.size();
       }
       entries += attributes.isOther() && isSocket(file) ? 0 : 1;
@@ -108,6 +122,16 @@ final class VolumeCopy {
         return FileVisitResult.CONTINUE; // The running application has removed it.
       }
       throw failure;
+    }
+
+    /** A volume counts nanoseconds in 64 bits, at whose limits the conversion saturates. */
+    private static void requireStorableTime(Path file, FileTime time) {
+      long nanos = time.to(TimeUnit.NANOSECONDS);
+      if (nanos == Long.MAX_VALUE || nanos == Long.MIN_VALUE) {
+        throw ErrorCode.CHECK_FAILED.exception(
+            "%s is dated %s, and a volume holds only the years 1678 to 2261; correct that with 'touch'"
+                .formatted(file, time));
+      }
     }
 
     private static boolean isSocket(Path file) throws IOException {
@@ -198,7 +222,7 @@ final class VolumeCopy {
     return timer;
   }
 
-  private static String mebibytes(long bytes) {
+  static String mebibytes(long bytes) {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
   }
 }

@@ -14,6 +14,7 @@ import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.docker.internal.api.ServiceSpec;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.internal.Steps;
+import dev.trivet.swarm.internal.adopt.Jobs;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,6 +166,12 @@ public final class Redeployment {
   private void create(ServiceSpec service) {
     ServiceEditor request = service.edit();
     request.resolveFiles(swarm.secrets(), swarm.configIds());
+    if (service.hasLabel(Jobs.LABEL) && !service.isGlobal() && service.replicas() > 0) {
+      request.setReplicas(0);
+      progress.say(
+          "%1$s is a job; to run it again, use 'docker service scale -d %1$s=%2$d'"
+              .formatted(service.name(), service.replicas()));
+    }
     progress.change("create the service " + service.name(), () -> swarm.create(request.json()));
   }
 

@@ -71,6 +71,9 @@ public final class ServiceRestore {
   private final Selection selection;
   private final List<VolumeReplacement> volumes;
 
+  /** The services that are stopped and started again. */
+  private final List<Service> users;
+
   /** The client needs the root role. */
   public ServiceRestore(SwarmApi swarm, TrivetClient client, Steps progress, Request request) {
     this.swarm = swarm;
@@ -88,6 +91,17 @@ public final class ServiceRestore {
         selection.volumes().stream()
             .map(name -> new VolumeReplacement(client.volumes(), name))
             .toList();
+    this.users = selection.users().stream().filter(service -> !hasCompleted(service)).toList();
+  }
+
+  /** Whether it is a job that has run to its end, and would run again on the restored data. */
+  private boolean hasCompleted(Service service) {
+    if (service.spec().task().restartsAfterSuccess() || Hold.checkpointOf(service).isPresent()) {
+      return false;
+    }
+    List<Task> tasks = swarm.tasks(service);
+    return tasks.stream().anyMatch(task -> task.isIn(Task.State.COMPLETE))
+        && tasks.stream().allMatch(Task::hasEnded);
   }
 
   /**
@@ -102,19 +116,19 @@ public final class ServiceRestore {
     }
     Optional<Json> interrupted = interrupted();
     Json checkpoint = interrupted.orElseGet(this::plan);
-    List<String> services = selection.users().stream().map(Service::name).toList();
+    List<String> services = users.stream().map(Service::name).toList();
     interrupted.ifPresent(_ -> progress.say("continue the interrupted restore"));
     confirm.accept(
         "Stop %s, and restore %s%s from %s? The present state goes to the trash."
             .formatted(
-                String.join(", ", services),
+                services.isEmpty() ? "no service" : String.join(", ", services),
                 selection.paths().isEmpty() ? "" : String.join(", ", selection.paths()) + " in ",
                 String.join(", ", selection.volumes()),
                 describe(checkpoint)));
     if (source instanceof Backup backup && !isInPlace()) {
       volumes.forEach(volume -> stage(volume, backup, checkpoint));
     }
-    boolean mayStart = selection.users().stream().allMatch(s -> Hold.checkpointOf(s).isEmpty());
+    boolean mayStart = users.stream().allMatch(s -> Hold.checkpointOf(s).isEmpty());
     try {
       stop(checkpoint);
       mayStart = false;
@@ -160,8 +174,7 @@ public final class ServiceRestore {
 
   /** The checkpoint of the same request, if none of the services has run since. */
   private Optional<Json> interrupted() {
-    List<Optional<Json>> found =
-        selection.users().stream().map(Hold::checkpointOf).distinct().toList();
+    List<Optional<Json>> found = users.stream().map(Hold::checkpointOf).distinct().toList();
     return found.size() == 1
         ? found.getFirst().filter(checkpoint -> checkpoint.text("request").equals(request()))
         : Optional.empty();
@@ -254,21 +267,21 @@ public final class ServiceRestore {
 
   private void stop(Json checkpoint) {
     progress.say("if the command is interrupted from now on, run it again");
-    for (Service service : selection.users()) {
+    for (Service service : users) {
       progress.change("stop " + service.name(), () -> Hold.stop(swarm, service, checkpoint));
     }
-    progress.await("nothing uses the volumes", this::users);
+    progress.await("nothing uses the volumes", this::remainingUsers);
   }
 
   /** A task that waits for a volume has no mount yet, but would take one. */
-  private List<String> users() {
+  private List<String> remainingUsers() {
     Set<String> up =
         swarm.nodes().stream()
             .filter(server -> !server.isDown())
             .map(SwarmNode::id)
             .collect(Collectors.toSet());
-    List<String> users = new ArrayList<>();
-    for (Service service : selection.users()) {
+    List<String> remaining = new ArrayList<>();
+    for (Service service : users) {
       swarm.tasks(service).stream()
           .filter(task -> up.contains(task.nodeId()))
           .filter(
@@ -278,10 +291,10 @@ public final class ServiceRestore {
                       Task.State.READY,
                       Task.State.STARTING,
                       Task.State.RUNNING))
-          .forEach(task -> users.add("a task of " + service.name() + " is " + task.state()));
+          .forEach(task -> remaining.add("a task of " + service.name() + " is " + task.state()));
     }
-    volumes.forEach(volume -> users.addAll(volume.mounts()));
-    return users;
+    volumes.forEach(volume -> remaining.addAll(volume.mounts()));
+    return remaining;
   }
 
   private void replace(VolumeReplacement volume, Json checkpoint) {
@@ -320,7 +333,7 @@ public final class ServiceRestore {
 
   /** Outlasts an election of the swarm's leader. */
   private void release() {
-    for (Service service : selection.users()) {
+    for (Service service : users) {
       progress.say("start " + service.name());
       progress.await(
           service.name() + " has its replicas back",
@@ -334,7 +347,7 @@ public final class ServiceRestore {
   /** One task is enough, because the others may be spares that wait for a volume. */
   private List<String> servicesNotRunning() {
     List<String> problems = new ArrayList<>();
-    for (Service service : selection.users()) {
+    for (Service service : users) {
       ServiceSpec spec = swarm.service(service.id()).spec();
       boolean isMeantToRun =
           (spec.isGlobal() || spec.replicas() > 0) && spec.task().restartsAfterSuccess();

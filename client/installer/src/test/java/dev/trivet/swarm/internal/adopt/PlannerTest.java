@@ -416,6 +416,92 @@ final class PlannerTest {
   }
 
   @Test
+  void aJobWithADatabasesImageIsNoDatabase() {
+    images.put(
+        "postgres:17",
+        yaml(
+            "{Id: x, RepoDigests: ['postgres@sha256:1'], Config: {Volumes: {/var/lib/postgresql/data: {}}}}"));
+
+    Plan plan =
+        plan(
+            """
+            services:
+              seed: {image: "postgres:17"}
+              app: {image: app, depends_on: {seed: {condition: service_completed_successfully}}}
+            """);
+
+    Json deploy = plan.document().at("services", "seed", "deploy");
+    assertThat(deploy.number("replicas")).isOne();
+    assertThat(deploy.text("restart_policy", "condition")).isEqualTo("on-failure");
+    assertThat(deploy.fields("labels")).containsOnlyKeys(Jobs.LABEL);
+    assertThat(plan.document().has("services", "app", "deploy", "labels")).isFalse();
+    assertThat(plan.volumes()).singleElement().matches(volume -> !volume.hasSpares());
+  }
+
+  @Test
+  void aDatabaseOnWorkersGetsNoSpares() {
+    Plan plan =
+        plan(
+            "services: {db: {image: postgres, volumes: ['db:/var/lib/pg'], deploy: {placement: {constraints: [node.role == worker]}}}}");
+
+    assertThat(plan.volumes()).singleElement().matches(volume -> !volume.hasSpares());
+  }
+
+  @Test
+  void aCopiedDirectoryIsNamedAndThatOfADatabaseNeedsNoOption() throws IOException {
+    Files.createDirectory(directory.resolve("db"));
+    file("db/PG_VERSION", "rw-------");
+
+    Plan plan = plan("services: {db: {image: postgres, volumes: ['DIR/db:/var/lib/pg']}}");
+
+    assertThat(plan.document().texts("services", "db", "volumes"))
+        .containsExactly("db:/var/lib/pg");
+    assertThat(plan.notes()).anyMatch(note -> note.startsWith(directory + "/db is copied once"));
+  }
+
+  @Test
+  void aVariableFromAForgottenFileIsAMismatch() {
+    container("app", "Config: {Env: [PATH=/bin, MODE=live, SECRET=hunter2, https_proxy=http://p]}");
+    images.put(ID, yaml("{Id: '%s', Config: {Env: [PATH=/bin, MODE=test]}}".formatted(ID)));
+
+    assertThat(plan("services: {app: {image: app}}").mismatches())
+        .containsExactly(
+            "app: its container has MODE, and the files do not",
+            "app: its container has SECRET, and the files do not");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          healthcheck: {test: [CMD, wget, "http://api/"]}                          | true
+          healthcheck: {test: "mysqladmin ping -h api"}                            | true
+          healthcheck: {test: "nc -z front 80"}, container_name: front             | true
+          healthcheck: {test: "curl http://u@a:80"}, networks: {n: {aliases: [a]}} | true
+          healthcheck: {test: [CMD, wget, "http://api/"]}, hostname: api           | false
+          healthcheck: {test: [CMD, wget, "http://api/"], disable: true}           | false
+          healthcheck: {test: "curl http://localhost/api http://api.example.com"}  | false
+          healthcheck: {test: "pg_isready -U api -d api"}                          | false
+          """)
+  void aHealthCheckThatUsesTheServicesNameIsAnObstacle(String settings, boolean isObstacle) {
+    List<String> obstacles = plan("services: {api: {image: app, " + settings + "}}").obstacles();
+
+    assertThat(obstacles.toString().contains("health check uses the name")).isEqualTo(isObstacle);
+  }
+
+  @Test
+  void anUnhealthyContainerIsAnObstacle() {
+    container("app", "State: {Running: true, Health: {Status: unhealthy}}");
+    container("well", "State: {Running: true, Health: {Status: healthy}}");
+
+    assertThat(plan("services: {app: {image: app}, well: {image: app}}").obstacles())
+        .singleElement()
+        .asString()
+        .startsWith("app: its container is unhealthy");
+  }
+
+  @Test
   void aStackLosesItsPinAndItsDataOnAnotherServerIsAnObstacle() {
     isStack = true;
     localVolume("blog_data");

@@ -36,16 +36,23 @@ public record DockerContainer(
    * @param isRunning also while it is paused or restarts
    * @param exitCode of its last run; zero if none has ended
    * @param startedAt the year 1 if it has never started
+   * @param isUnhealthy whether it runs, and its health check keeps failing
    */
   public record State(
-      String status, boolean isRunning, boolean isRestarting, long exitCode, Instant startedAt) {
+      String status,
+      boolean isRunning,
+      boolean isRestarting,
+      long exitCode,
+      Instant startedAt,
+      boolean isUnhealthy) {
     static State parse(Fields state) {
       return new State(
           state.text("Status"),
           state.flag("Running"),
           state.flag("Restarting"),
           state.number("ExitCode"),
-          state.time("StartedAt"));
+          state.time("StartedAt"),
+          state.flag("Running") && state.textOrEmpty("Health", "Status").equals("unhealthy"));
     }
 
     /** Whether it runs, and is not between a crash and its restart. */

@@ -297,7 +297,7 @@ abstract class ResponsesContract {
                 "/bin/busybox",
                 List.of("MODE=slow", "PG_MAJOR=17"),
                 Map.of("role", "app"),
-                new DockerContainer.State("running", true, false, 0, started),
+                new DockerContainer.State("running", true, false, 0, started, false),
                 "always",
                 25,
                 app.mounts(),
@@ -331,7 +331,8 @@ abstract class ResponsesContract {
     DockerContainer.State state = docker.container("crashing").state();
 
     assertThat(state)
-        .isEqualTo(new DockerContainer.State("restarting", true, true, 3, state.startedAt()));
+        .isEqualTo(
+            new DockerContainer.State("restarting", true, true, 3, state.startedAt(), false));
     assertThat(state.isSteady()).isFalse();
   }
 
