@@ -183,7 +183,7 @@ final class MemorySession implements Cluster {
         return (A) connection().nextFeed(poll, deadline);
       }
       if (message instanceof Acknowledgement position
-          && connection().acknowledge(position.getPosition())) {
+          && connection().acknowledge(position.getPosition(), position.getPartlySeen())) {
         return (A) AcknowledgementResponse.getDefaultInstance();
       }
       if (message instanceof MutateRequest

@@ -36,7 +36,7 @@ public record DockerContainer(
    * @param isRunning also while it is paused or restarts
    * @param exitCode of its last run; zero if none has ended
    * @param startedAt the year 1 if it has never started
-   * @param isUnhealthy whether it runs, and its health check keeps failing
+   * @param isUnhealthy whether it has a health check, and keeps failing that or crashing
    */
   public record State(
       String status,

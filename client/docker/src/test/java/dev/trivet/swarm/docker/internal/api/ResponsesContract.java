@@ -331,8 +331,7 @@ abstract class ResponsesContract {
     DockerContainer.State state = docker.container("crashing").state();
 
     assertThat(state)
-        .isEqualTo(
-            new DockerContainer.State("restarting", true, true, 3, state.startedAt(), false));
+        .isEqualTo(new DockerContainer.State("restarting", true, true, 3, state.startedAt(), true));
     assertThat(state.isSteady()).isFalse();
   }
 
