@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,6 +36,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 public final class ApiCluster implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(30);
 
+  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(900);
+
   public final List<ApiNode> nodes = new ArrayList<>();
   private final Path folder;
 
@@ -50,6 +53,11 @@ public final class ApiCluster implements AutoCloseable {
 
   /** The same, at a feature level. */
   public ApiCluster(List<TokenKind> tokens, int featureLevel) throws IOException {
+    this(tokens, featureLevel, ELECTION_TIMEOUT);
+  }
+
+  private ApiCluster(List<TokenKind> tokens, int featureLevel, Duration electionTimeout)
+      throws IOException {
     folder = Files.createTempDirectory("trivet-api");
     List<Integer> ports = Ports.free(3 * tokens.size());
     List<Member> members = new ArrayList<>();
@@ -66,7 +74,13 @@ public final class ApiCluster implements AutoCloseable {
     for (int i = 0; i < tokens.size(); i++) {
       Member member = members.get(i);
       nodes.add(
-          new ApiNode(folder.resolve(member.name()), member, members, tokens.get(i), featureLevel));
+          new ApiNode(
+              folder.resolve(member.name()),
+              member,
+              members,
+              tokens.get(i),
+              featureLevel,
+              electionTimeout));
     }
     leader();
   }
@@ -162,9 +176,19 @@ public final class ApiCluster implements AutoCloseable {
 
   /** Gives a test the cluster as a parameter. */
   public static final class Shared implements ParameterResolver {
+    /**
+     * These tests expect one leader throughout. A build beside them can stall the JVM or the disk
+     * for seconds, which must not cause an election.
+     */
+    private static final Duration LONG_ELECTION_TIMEOUT = Duration.ofSeconds(9);
+
     /** Applies a command everywhere, so that the first test sees a used cluster like the others. */
     private static ApiCluster started() throws IOException {
-      ApiCluster cluster = new ApiCluster();
+      ApiCluster cluster =
+          new ApiCluster(
+              Collections.nCopies(3, TokenKind.SIMPLE),
+              FeatureLevel.HIGHEST,
+              LONG_ELECTION_TIMEOUT);
       Command.Builder command =
           Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(1));
       await().ignoreExceptions().untilAsserted(() -> propose(cluster.leader(), command));

@@ -75,7 +75,13 @@ public final class ApiNode implements AutoCloseable {
   private final NodeContext node;
   private final ClientApi api;
 
-  ApiNode(Path directory, Member self, List<Member> voters, TokenKind tokens, int featureLevel)
+  ApiNode(
+      Path directory,
+      Member self,
+      List<Member> voters,
+      TokenKind tokens,
+      int featureLevel,
+      Duration electionTimeout)
       throws IOException {
     this.self = self;
     Identity identity = new Identity(self, CLUSTER, voters, true, featureLevel);
@@ -90,8 +96,8 @@ public final class ApiNode implements AutoCloseable {
             self,
             CLUSTER,
             voters,
-            Duration.ofMillis(900),
-            Duration.ofMillis(1500),
+            electionTimeout,
+            electionTimeout.multipliedBy(5).dividedBy(3),
             "",
             PeerTrust.NONE,
             featureLevel);
