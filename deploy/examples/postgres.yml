@@ -1,4 +1,4 @@
-# PostgreSQL on a Trivet volume. If its server is lost, a spare on another one takes over, with every commit. See docs/how-to/examples.md
+# PostgreSQL on a Trivet volume. If its server is lost, it starts on another one, with every commit. See docs/how-to/examples.md
 #   POSTGRES_PASSWORD=... docker stack deploy -c deploy/examples/postgres.yml postgres
 #   psql -h 10.0.0.1,10.0.0.2,10.0.0.3 -U postgres
 version: "3.8"
@@ -16,9 +16,7 @@ services:
     networks: [clients]
     stop_grace_period: 30s
     deploy:
-      # One replica runs, and two wait for its volume: docs/how-to/spares.md
-      replicas: 3
-      placement: {max_replicas_per_node: 1, constraints: [node.role == manager]}
+      replicas: 1
       endpoint_mode: dnsrr
       restart_policy: {condition: any, delay: 1s}
       # The volume has one mount at a time, so the old container stops first.
@@ -34,4 +32,4 @@ networks:
     driver_opts: {com.docker.network.driver.mtu: "${TRIVET_STACK_MTU:-1500}"}
 
 volumes:
-  data: {driver: trivet, driver_opts: {spares: "true"}}
+  data: {driver: trivet}

@@ -19,10 +19,12 @@ import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServiceCheck.State;
 import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.internal.services.ServicesGrpc;
+import dev.trivet.proto.internal.services.SilenceReport;
 import dev.trivet.proto.internal.services.Spares;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,6 +32,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -242,6 +245,60 @@ final class ServiceCheckTest {
 
     order.put("Order", "stop-first");
     assertQuiet(State.SURVIVES);
+  }
+
+  @Test
+  void anEvictionIsAFindingUntilItsServerIsBackAndItIsOld() {
+    EvictionLabels.pause(swarm.node(2).at("Spec"), Instant.parse("2020-01-01T00:00:00Z"));
+    assertThat(check().getServers(1).getIsEvicted()).isTrue();
+    assertThat(evictions(root))
+        .containsExactly("Server host2 stopped responding, so its services were moved");
+    assertThat(evictions(driver)).singleElement().asString().doesNotContain("host2");
+
+    EvictionLabels.release(swarm.node(2).at("Spec"));
+    assertThat(check().getServers(1).getEvictedMillis()).isPositive();
+    assertThat(evictions(root)).isEmpty();
+
+    EvictionLabels.recordTime(swarm.node(2).at("Spec"), Instant.now());
+    swarm.report(driver);
+    assertThat(evictions(root)).hasSize(1);
+  }
+
+  private static List<String> evictions(TrivetClient client) {
+    return client.cluster().status().getVerdict().getFindingsList().stream()
+        .filter(finding -> finding.getKind() == Finding.Kind.SERVER_EVICTED)
+        .map(Finding::getText)
+        .toList();
+  }
+
+  @Test
+  void aManagerThatCannotMoveServicesIsNamed() {
+    swarm.report(driver);
+    var _ =
+        services(driver)
+            .report(swarm.survey(3).toBuilder().setFailoverProblem("cannot remove tasks").build());
+
+    assertThat(services(root).check(CheckRequest.getDefaultInstance()).getFailoverProblemsList())
+        .containsExactly("host3 cannot remove tasks");
+  }
+
+  @Test
+  void onlyDriversMayReportSilentServers() {
+    SilenceReport first =
+        SilenceReport.newBuilder().setServerId("id1").putSilentMillis("id3", 500).build();
+    SilenceReport second = first.toBuilder().setServerId("id2").build();
+    ConsoleUser.eventually()
+        .untilAsserted(
+            () -> {
+              var _ = services(driver).exchangeSilences(first);
+              assertThat(services(driver).exchangeSilences(second).getOthersList())
+                  .containsExactly(first);
+            });
+
+    try (TrivetClient alice = connect().user("alice", SecureCluster.PASSWORD).connect()) {
+      assertThatThrownBy(() -> services(alice).exchangeSilences(first))
+          .hasMessageContaining("PERMISSION_DENIED");
+    }
   }
 
   @Test

@@ -44,19 +44,28 @@ final class SoleMounts implements LocalMounts {
   }
 
   @Override
-  public Path claim(String volume, String mountId) {
+  public Path claim(String volume, String mountId, Set<String> ownIds) {
     MountOpener lost =
         (_, _) -> {
           throw ErrorCode.VOLUME_IN_USE.exception(
               "the reserved mount of volume " + volume + " has ended");
         };
     return mounts.mount(
-        volume, mountId, new CallDeadline(VolumeDriver.LIMIT), lost, Set.of(RESERVATION)::equals);
+        volume,
+        mountId,
+        new CallDeadline(VolumeDriver.LIMIT),
+        lost,
+        users -> isReservedFor(users, ownIds));
   }
 
   @Override
-  public boolean isReservedOnly(String volume) {
-    return mounts.liveUsersOf(volume).equals(Set.of(RESERVATION));
+  public boolean isReservedFor(String volume, Set<String> mountIds) {
+    return isReservedFor(mounts.liveUsersOf(volume), mountIds);
+  }
+
+  private static boolean isReservedFor(Set<String> users, Set<String> mountIds) {
+    return users.contains(RESERVATION)
+        && users.stream().allMatch(user -> user.equals(RESERVATION) || mountIds.contains(user));
   }
 
   @Override

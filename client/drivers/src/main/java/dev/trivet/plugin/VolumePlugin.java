@@ -3,6 +3,7 @@ package dev.trivet.plugin;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
+import dev.trivet.plugin.internal.failover.LostServers;
 import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
 import io.grpc.Channel;
@@ -34,17 +35,27 @@ public final class VolumePlugin implements AutoCloseable {
   private final TrivetClient client;
   private final VolumeCatalog catalog;
   private final DriverCore core;
+  private final LostServers lostServers;
   private final Spares spares;
   private final PluginSocket socket;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
   VolumePlugin(TrivetClient client, DriverPaths paths, DriverCore core, Duration wait)
       throws IOException {
+    this(client, paths, core, wait, LostServers.DEFAULT_LIMIT);
+  }
+
+  private VolumePlugin(
+      TrivetClient client, DriverPaths paths, DriverCore core, Duration wait, Duration lostAfter)
+      throws IOException {
     this.client = client;
     this.core = core;
     LiveMounts mounts = core.mounts();
     this.catalog = VolumeCatalog.start(client.volumes(), paths.mounts());
-    this.spares = Spares.start(paths.mounts(), dockerSocket(), catalog, core.soleMounts());
+    this.lostServers =
+        new LostServers(dockerSocket(), client.channel(), lostAfter, System::nanoTime);
+    this.spares =
+        Spares.start(paths.mounts(), dockerSocket(), catalog, core.soleMounts(), lostServers);
     try {
       VolumeDriver driver =
           new VolumeDriver(catalog, mounts, core.soleMounts(), spares, wait, this::handOver);
@@ -76,8 +87,26 @@ public final class VolumePlugin implements AutoCloseable {
     return start(new DriverPaths(socket, root), client, true, WAIT);
   }
 
+  /**
+   * Either of the two.
+   *
+   * @param lostAfter how long a server of the swarm must be silent to count as lost
+   */
+  @Internal
+  public static VolumePlugin start(
+      DriverPaths paths, TrivetClient client, Duration lostAfter, boolean takesOver)
+      throws IOException {
+    return start(paths, client, takesOver, WAIT, lostAfter);
+  }
+
   static VolumePlugin start(
       DriverPaths given, TrivetClient client, boolean takesOver, Duration wait) throws IOException {
+    return start(given, client, takesOver, wait, LostServers.DEFAULT_LIMIT);
+  }
+
+  private static VolumePlugin start(
+      DriverPaths given, TrivetClient client, boolean takesOver, Duration wait, Duration lostAfter)
+      throws IOException {
     DriverCore core = null;
     try {
       Predecessor.displace(given.socket(), takesOver, client);
@@ -85,7 +114,7 @@ public final class VolumePlugin implements AutoCloseable {
       DriverPaths paths =
           new DriverPaths(given.socket(), Files.createDirectories(given.mounts()).toRealPath());
       core = DriverCore.start(paths, client, holder(), wait);
-      return new VolumePlugin(client, paths, core, wait);
+      return new VolumePlugin(client, paths, core, wait, lostAfter);
     } catch (IOException | RuntimeException e) {
       if (core != null) {
         core.close();
@@ -122,6 +151,12 @@ public final class VolumePlugin implements AutoCloseable {
     return spares.awaitedVolumes();
   }
 
+  /** Which servers of the swarm are lost. */
+  @Internal
+  public LostServers lostServers() {
+    return lostServers;
+  }
+
   private static Path dockerSocket() {
     String host = System.getenv().getOrDefault("DOCKER_HOST", "");
     return Path.of(host.startsWith("unix://") ? host.substring("unix://".length()) : DOCKER_SOCKET);
@@ -153,6 +188,7 @@ public final class VolumePlugin implements AutoCloseable {
   public void close() {
     spares.close();
     core.drain(Duration.ofSeconds(USE_SECONDS));
+    lostServers.close();
     socket.close();
     catalog.close();
     core.close();

@@ -8,6 +8,7 @@ import com.google.protobuf.Struct;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.internal.failover.LostServers;
 import dev.trivet.plugin.internal.spares.Spares;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,7 +75,11 @@ final class LiveMountsTest {
             });
     try (TrivetClient client = TrivetClient.connect(List.of("127.0.0.1:1"));
         VolumeCatalog catalog = VolumeCatalog.start(client.volumes(), directory);
-        Spares spares = Spares.start(directory, directory.resolve("docker.sock"), catalog, sole)) {
+        LostServers lost =
+            new LostServers(
+                directory.resolve("docker.sock"), client.channel(), LONG, System::nanoTime);
+        Spares spares =
+            Spares.start(directory, directory.resolve("docker.sock"), catalog, sole, lost)) {
       VolumeDriver driver = new VolumeDriver(catalog, mounts, sole, spares, LONG, () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));

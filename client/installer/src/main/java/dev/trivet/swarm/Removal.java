@@ -3,6 +3,7 @@ package dev.trivet.swarm;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
 import dev.trivet.swarm.docker.internal.api.ContainerSummary;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.DockerVolume;
@@ -70,6 +71,14 @@ public final class Removal {
     daemons.forEach(
         (server, daemon) ->
             progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
+    // No driver is left to do this when a lost server returns.
+    session.swarm().nodes().stream()
+        .filter(EvictionLabels::isEvicted)
+        .forEach(
+            node ->
+                progress.change(
+                    "end the pause of " + Server.of(node),
+                    () -> session.swarm().updateNode(node.id(), EvictionLabels::release)));
     removeStack(Deployment.STACK, daemons.values());
     if (deletesData) {
       for (SwarmNode node : deployment.servers()) {

@@ -5,6 +5,8 @@ import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
+import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
@@ -20,6 +22,7 @@ import dev.trivet.swarm.internal.ServerCheck;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.Heartbeat;
+import dev.trivet.swarm.internal.operations.ServiceOutages;
 import dev.trivet.swarm.internal.operations.ServiceStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -125,6 +128,7 @@ public record StatusReport(
       }
       problems.add("the cluster does not respond: " + e.getMessage());
     }
+    problems.addAll(ServiceOutages.problems(new DockerApi(session.manager())));
     Heartbeat.problem(session).ifPresent(problems::add);
     Map<String, String> firewalls = new LinkedHashMap<>();
     Map<Integer, String> encrypted = new HashMap<>();
@@ -197,6 +201,11 @@ public record StatusReport(
       problems.add(
           "the server of %s is drained; 'trivet swarm maintenance end %s' brings it back"
               .formatted(name, servers.getFirst().address()));
+    } else if (EvictionLabels.isEvicted(servers.getFirst())) {
+      task = "server is " + servers.getFirst().state();
+      problems.add(
+          "the server of %s does not respond; if it is lost for good, run 'trivet swarm replace-server %s SERVER'"
+              .formatted(name, name));
     } else if (!servers.getFirst().isUsable()) {
       task = "server is " + servers.getFirst().state();
       problems.add(

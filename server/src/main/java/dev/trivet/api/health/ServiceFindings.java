@@ -5,15 +5,45 @@ import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.proto.internal.services.SwarmServer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The verdict's findings about services that would not survive their server. */
+/** The verdict's findings about services that would not survive their server, or have lost it. */
 final class ServiceFindings {
   /** Further services appear when these are cured. */
   private static final int MAX_FINDINGS = 5;
 
+  /** Long enough for an alert with the default delay, even if the server returns at once. */
+  private static final Duration EVICTION_SHOWN = Duration.ofMinutes(3);
+
   private ServiceFindings() {}
+
+  static List<Finding> ofEvictions(ServicesCheck check, Viewer viewer, long nowMillis) {
+    return check.getServersList().stream()
+        .filter(
+            server ->
+                server.getIsEvicted()
+                    || Math.abs(nowMillis - server.getEvictedMillis()) < EVICTION_SHOWN.toMillis())
+        .map(server -> eviction(server, viewer))
+        .distinct()
+        .limit(MAX_FINDINGS)
+        .toList();
+  }
+
+  private static Finding eviction(SwarmServer server, Viewer viewer) {
+    String name = server.getHostname().replaceAll("[^\\w.-]", "?");
+    Finding finding =
+        Findings.warning(
+            Kind.SERVER_EVICTED,
+            (viewer.isRoot() ? "Server " + name : "A server")
+                + " stopped responding, so its services were moved",
+            server.getIsEvicted()
+                ? "start it again or replace it; 'trivet swarm status' shows the services"
+                : "it has returned; find out why its network or power failed");
+    return viewer.isRoot() ? Findings.about("server " + name, finding) : finding;
+  }
 
   static List<Finding> of(ServicesCheck check, Viewer viewer) {
     List<Finding> findings = new ArrayList<>();

@@ -4,6 +4,7 @@ import dev.trivet.api.internal.services.SurvivalCheck;
 import dev.trivet.internal.Internal;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
+import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
@@ -42,7 +43,9 @@ public final class StateFindings {
     if (unusableAccessKeys > 0) {
       findings.add(unusableAccessKeys(unusableAccessKeys));
     }
-    findings.addAll(ServiceFindings.of(SurvivalCheck.of(rows, volumes, null, nowMillis), viewer));
+    ServicesCheck services = SurvivalCheck.of(rows, volumes, null, nowMillis);
+    findings.addAll(ServiceFindings.ofEvictions(services, viewer, nowMillis));
+    findings.addAll(ServiceFindings.of(services, viewer));
     findings.addAll(MappedConflicts.findings(volumes, viewer::nameOf));
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {

@@ -68,7 +68,8 @@ public final class FeatureLevel {
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
     if (command.getStandby().getBegin().getLogIndex() != 0
-        || command.getBackupRun().getHistory().getAdded().getLacksStacks()) {
+        || command.getBackupRun().getHistory().getAdded().getLacksStacks()
+        || ServerReports.concernsFailover(command.getServerReport())) {
       return VERSION_0_6;
     }
     if (command.getStandby().getPromote().getRevisionBump() != 0

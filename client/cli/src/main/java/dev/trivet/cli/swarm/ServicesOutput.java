@@ -7,7 +7,9 @@ import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.internal.services.Spares;
+import dev.trivet.proto.internal.services.SwarmServer;
 import dev.trivet.swarm.docker.Json;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
@@ -16,6 +18,14 @@ final class ServicesOutput {
   private ServicesOutput() {}
 
   static void print(ServicesCheck check, Output output) {
+    for (SwarmServer server : evicted(check)) {
+      output.line(
+          "%s was lost at %s, so its services were moved%s"
+              .formatted(
+                  server.getHostname(),
+                  Instant.ofEpochMilli(server.getEvictedMillis()),
+                  server.getIsEvicted() ? "; it is paused until it returns" : ""));
+    }
     if (check.getServicesCount() == 0) {
       return;
     }
@@ -48,6 +58,23 @@ final class ServicesOutput {
     if (check.getOmittedServices() > 0) {
       output.line(check.getOmittedServices() + " more services are too many to check");
     }
+  }
+
+  private static List<SwarmServer> evicted(ServicesCheck check) {
+    return check.getServersList().stream()
+        .filter(server -> server.getEvictedMillis() != 0)
+        .toList();
+  }
+
+  static List<Json> evictions(ServicesCheck check) {
+    return evicted(check).stream()
+        .map(
+            server ->
+                Json.object()
+                    .put("server", server.getHostname())
+                    .put("time", Instant.ofEpochMilli(server.getEvictedMillis()))
+                    .put("paused", server.getIsEvicted()))
+        .toList();
   }
 
   private static String describe(Spares spares) {

@@ -73,6 +73,9 @@ final class SwarmAdoptCommand implements Callable<Integer> {
       description = "Leave this volume or path on its server.")
   private List<String> keptLocal = List.of();
 
+  @Option(names = "--spares", description = "Give each database two spares.")
+  private boolean wantsSpares;
+
   @Option(names = "--dry-run", description = "Only show the plan and write the stack file.")
   private boolean isDryRun;
 
@@ -85,7 +88,11 @@ final class SwarmAdoptCommand implements Callable<Integer> {
   public Integer call() {
     Adoption.Request request =
         new Adoption.Request(
-            source(), stack.strip(), stackFile == null ? null : absolute(stackFile), keptLocal);
+            source(),
+            stack.strip(),
+            stackFile == null ? null : absolute(stackFile),
+            keptLocal,
+            wantsSpares);
     try (Session session = swarm.open(output, login, isDryRun)) {
       Adoption.Result result = Adoption.run(session.internal(), request, new Tar(), new Terminal());
       Json json =

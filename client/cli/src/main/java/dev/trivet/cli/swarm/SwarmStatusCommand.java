@@ -35,7 +35,11 @@ final class SwarmStatusCommand implements Callable<Integer> {
       ServicesCheck services = found.build();
       boolean isHealthy = report.problems().isEmpty();
       output.show(
-          () -> SwarmOptions.message(json(report).put("services", ServicesOutput.json(services))),
+          () ->
+              SwarmOptions.message(
+                  json(report)
+                      .put("services", ServicesOutput.json(services))
+                      .put("evictions", ServicesOutput.evictions(services))),
           () -> List.of(isHealthy ? "healthy" : "unhealthy"),
           () -> {
             print(report);

@@ -2,12 +2,15 @@ package dev.trivet.cli.volume;
 
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
+import dev.trivet.client.Durations;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.plugin.agent.ServerWatch;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.plugin.keeper.Keeper;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -59,6 +62,20 @@ public final class VolumePluginCommand implements Callable<Integer> {
               + " driver restarts.")
   private boolean isKeeper;
 
+  @Option(
+      names = "--lost-after",
+      defaultValue = "6s",
+      paramLabel = "DURATION",
+      description =
+          "A swarm's server is lost if most managers get no response from it for this long, from 2s to 1h (default: ${DEFAULT-VALUE}).")
+  private String lostAfter = "";
+
+  @Option(
+      names = "--no-failover",
+      description =
+          "Let swarm move the services of a lost server at its own pace. Spares still take over.")
+  private boolean leavesFailoverToSwarm;
+
   /** The agent starts its driver with this. */
   @Option(names = "--for-agent", hidden = true)
   private boolean isForAgent;
@@ -74,7 +91,7 @@ public final class VolumePluginCommand implements Callable<Integer> {
     // A driver that is being replaced still has the metrics port.
     try (MetricsOption.Endpoint endpoint = takesOver ? metrics.startWhenFree() : metrics.start();
         VolumePlugin plugin = startPlugin();
-        ServerWatch _ = isForAgent ? ServerWatch.start(plugin) : null) {
+        ServerWatch _ = isForAgent ? ServerWatch.start(plugin, !leavesFailoverToSwarm) : null) {
       endpoint.add(plugin::addMetrics);
       Thread serving = Thread.currentThread();
       Runtime.getRuntime()
@@ -90,9 +107,13 @@ public final class VolumePluginCommand implements Callable<Integer> {
   }
 
   private VolumePlugin startPlugin() throws IOException {
-    return takesOver
-        ? VolumePlugin.takeOver(socket, mounts, connection.connect())
-        : VolumePlugin.start(socket, mounts, connection.connect());
+    Duration limit = Durations.parse(lostAfter);
+    if (limit.compareTo(Duration.ofSeconds(2)) < 0 || limit.compareTo(Duration.ofHours(1)) > 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--lost-after must be from 2s to 1h, not " + lostAfter);
+    }
+    return VolumePlugin.start(
+        new DriverPaths(socket, mounts), connection.connect(), limit, takesOver);
   }
 
   /** For a shutdown hook: interrupts a driver's thread and waits until it has closed. */

@@ -3,6 +3,7 @@ package dev.trivet.plugin.agent;
 import dev.trivet.client.Endpoints;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.plugin.internal.failover.Evictions;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.DockerContainer;
 import java.nio.charset.StandardCharsets;
@@ -98,7 +99,7 @@ record DriverContainer(String image, String endpoints, Access access) {
    * The host's PID namespace lets a mount tell a killed caller from one that only got a signal, and
    * shows which containers have a mount. The tmpfs takes the place of the image's anonymous volume,
    * for which Docker would first ask this very driver. NET_ADMIN lets it abort Docker's connections
-   * to a lost manager.
+   * to a lost server.
    */
   private String settings() {
     return """
@@ -107,7 +108,7 @@ record DriverContainer(String image, String endpoints, Access access) {
         "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
         "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
         "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
-        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared","%s:%s"]}"""
+        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared","%s:%s","%s:%s"]}"""
         .formatted(
             Json.of(image),
             Json.of(command()),
@@ -119,6 +120,8 @@ record DriverContainer(String image, String endpoints, Access access) {
             MOUNTS,
             MOUNTS,
             DOCKER_SOCKET,
-            DOCKER_SOCKET);
+            DOCKER_SOCKET,
+            Evictions.CONTROL_DIRECTORY,
+            Evictions.CONTROL_DIRECTORY);
   }
 }

@@ -4,13 +4,16 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.internal.Internal;
 import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.plugin.internal.failover.Evictions;
 import dev.trivet.proto.api.VolumesGrpc;
+import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServicesGrpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,19 +34,35 @@ public final class ServerWatch implements AutoCloseable {
     Duration run() throws IOException;
   }
 
+  private final @Nullable Evictions evictions;
   private final List<Thread> threads;
 
-  private ServerWatch(List<Thread> threads) {
+  private ServerWatch(@Nullable Evictions evictions, List<Thread> threads) {
+    this.evictions = evictions;
     this.threads = threads;
   }
 
-  /** Starts watching the containers and services of this server. */
-  public static ServerWatch start(VolumePlugin plugin) {
-    return start(plugin, DockerEngine::local);
+  /**
+   * Starts watching the containers and services of this server.
+   *
+   * @param evicts whether a manager moves the services of a lost server
+   */
+  public static ServerWatch start(VolumePlugin plugin, boolean evicts) {
+    return start(
+        plugin,
+        DockerEngine::local,
+        Evictions.start(plugin.lostServers(), evicts, InstantSource.system()));
   }
 
-  /** Each thread gets a client of its own from {@code docker}. */
+  /**
+   * Watches nothing but the daemon of {@code docker}, from which each thread gets its own client.
+   */
   static ServerWatch start(VolumePlugin plugin, Supplier<DockerEngine> docker) {
+    return start(plugin, docker, null);
+  }
+
+  private static ServerWatch start(
+      VolumePlugin plugin, Supplier<DockerEngine> docker, @Nullable Evictions evictions) {
     // The agent copies these messages from the driver's standard output to its own.
     VolumeUsers users = new VolumeUsers(docker.get(), VolumeAgent::print);
     var volumes = VolumesGrpc.newBlockingStub(plugin.channel());
@@ -56,10 +75,15 @@ public final class ServerWatch implements AutoCloseable {
     SurveyReporter surveys =
         new SurveyReporter(
             docker.get(),
-            plugin::awaitedVolumes,
+            () ->
+                ServerReport.newBuilder()
+                    .addAllAwaitedVolumes(plugin.awaitedVolumes())
+                    .setFailoverProblem(evictions == null ? "" : evictions.problem())
+                    .build(),
             report -> services.withDeadlineAfter(CLUSTER_TIMEOUT).report(report),
             InstantSource.system());
     return new ServerWatch(
+        evictions,
         List.of(
             repeat(
                 "container-check",
@@ -104,5 +128,8 @@ public final class ServerWatch implements AutoCloseable {
   @Override
   public void close() {
     threads.forEach(Thread::interrupt);
+    if (evictions != null) {
+      evictions.close();
+    }
   }
 }

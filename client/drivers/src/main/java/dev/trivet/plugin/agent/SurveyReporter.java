@@ -12,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -35,7 +34,7 @@ final class SurveyReporter {
   private static final Duration REPEAT = Duration.ofMinutes(5);
 
   private final DockerEngine engine;
-  private final Supplier<List<String>> awaitedVolumes;
+  private final Supplier<ServerReport> driverState;
   private final Consumer<ServerReport> cluster;
   private final InstantSource clock;
   private final Instant started;
@@ -49,15 +48,16 @@ final class SurveyReporter {
   private boolean hasWarned;
 
   /**
+   * @param driverState the fields of a report that the driver knows without Docker
    * @param cluster sends a report, or throws {@link StatusRuntimeException}
    */
   SurveyReporter(
       DockerEngine engine,
-      Supplier<List<String>> awaitedVolumes,
+      Supplier<ServerReport> driverState,
       Consumer<ServerReport> cluster,
       InstantSource clock) {
     this.engine = engine;
-    this.awaitedVolumes = awaitedVolumes;
+    this.driverState = driverState;
     this.cluster = cluster;
     this.clock = clock;
     this.started = clock.instant();
@@ -79,7 +79,7 @@ final class SurveyReporter {
     if (survey == null) {
       return true;
     }
-    ServerReport report = survey.toBuilder().addAllAwaitedVolumes(awaitedVolumes.get()).build();
+    ServerReport report = survey.toBuilder().mergeFrom(driverState.get()).build();
     return (report.equals(sent) && !hasPassed(REPEAT, sentAt)) || send(report);
   }
 

@@ -36,7 +36,7 @@ final class SurveyReporterTest {
     reporter =
         new SurveyReporter(
             new DockerEngine(socket, Duration.ofMinutes(1)),
-            () -> awaited,
+            () -> ServerReport.newBuilder().addAllAwaitedVolumes(awaited).build(),
             this::accept,
             () -> now);
   }

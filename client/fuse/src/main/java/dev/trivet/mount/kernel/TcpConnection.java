@@ -102,6 +102,11 @@ public final class TcpConnection {
     exchange(request(SOCK_DESTROY, NLM_F_ACK, family, 0, id), _ -> {});
   }
 
+  /** Throws what {@link #abort} would, without aborting anything. */
+  public static void requireAbortable() throws IOException {
+    exchange(request(SOCK_DESTROY, NLM_F_ACK, AF_INET, 0, new byte[ID_BYTES]), _ -> {});
+  }
+
   private static byte[] request(short type, int flags, byte family, int states, byte[] id) {
     return ByteBuffer.allocate(REQUEST_BYTES)
         .order(ByteOrder.nativeOrder())

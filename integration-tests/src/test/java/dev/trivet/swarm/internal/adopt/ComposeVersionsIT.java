@@ -78,7 +78,7 @@ final class ComposeVersionsIT {
                 Map.of(),
                 _ -> Optional.empty(),
                 new Inventory.Swarm("n1", Set.of(), 1500, Set.of())),
-            new Planner.Choices(project.name(), file.path(), List.of()));
+            new Planner.Choices(project.name(), file.path(), List.of(), false));
     file.write(plan);
     file.check(variables);
 

@@ -106,6 +106,16 @@ public final class SurvivalCheck {
     swarm.getServersList().stream()
         .filter(facts::isUnreported)
         .forEach(server -> result.addUnreportedServers(server.getHostname()));
+    for (SwarmServer server : swarm.getServersList()) {
+      facts
+          .reportOf(server)
+          .map(ServerReport::getFailoverProblem)
+          .filter(problem -> server.getIsUsable() && !problem.isEmpty())
+          .ifPresent(
+              problem ->
+                  result.addFailoverProblems(
+                      ServiceCauses.printable(server.getHostname() + " " + problem)));
+    }
     result
         .addAllServers(swarm.getServersList())
         .setOmittedServices(result.getOmittedServices() + swarm.getOmittedServices());

@@ -9,8 +9,11 @@ import dev.trivet.proto.internal.services.Reported;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServicesCheck;
 import dev.trivet.proto.internal.services.ServicesGrpc;
+import dev.trivet.proto.internal.services.SilenceReport;
+import dev.trivet.proto.internal.services.SilenceReports;
 import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
@@ -24,6 +27,7 @@ public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
   private final Store store;
   private final AuthInterceptor auth;
   private final InstantSource clock;
+  private final RecentSilences silences = new RecentSilences(System::nanoTime);
 
   public SurvivalService(CommandLog log, Store store, AuthInterceptor auth, InstantSource clock) {
     this.log = log;
@@ -39,16 +43,33 @@ public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
         () -> {
           // Apply checks both again, but by then a rejected report would be in every node's log.
           Calls.awaitBarrier(log.readBarrier());
+          ServerReport storable;
           try (ReadView view = store.view()) {
             auth.caller().requireRootOrRole(view, DriverRole.NAME);
+            storable =
+                FeatureLevel.in(view) < FeatureLevel.VERSION_0_6
+                    ? ServerReports.withoutFailover(report)
+                    : report;
           }
           String fault = ServerReports.fault(report);
           if (fault != null) {
             throw ErrorCode.INVALID_ARGUMENT.exception(fault);
           }
-          Command command = Command.newBuilder().setServerReport(report).build();
+          Command command = Command.newBuilder().setServerReport(storable).build();
           var _ = Calls.accepted(Calls.await(log.propose(command)));
           return Reported.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void exchangeSilences(SilenceReport report, StreamObserver<SilenceReports> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          try (ReadView view = store.view()) {
+            auth.caller().requireRootOrRole(view, DriverRole.NAME);
+          }
+          return silences.exchange(report);
         });
   }
 

@@ -1,6 +1,7 @@
 package dev.trivet.swarm.docker.internal;
 
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.docker.internal.api.TaskSpec;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,12 +11,16 @@ import org.jspecify.annotations.Nullable;
  * Evaluates placement constraints. Source: Docker's reference of {@code service create
  * --constraint}. Only the name of a label is case-sensitive.
  */
-final class Constraints {
+public final class Constraints {
   private static final Pattern FORM = Pattern.compile("\\s*(.*?)\\s*(==|!=)\\s*(.*?)\\s*");
   private static final String NODE_LABEL = "node.labels.";
   private static final String ENGINE_LABEL = "engine.labels.";
 
   private Constraints() {}
+
+  public static boolean allow(TaskSpec task, SwarmNode server) {
+    return task.constraints().stream().allMatch(constraint -> allows(constraint, server));
+  }
 
   /** A constraint that this class does not understand excludes no server. */
   static boolean allows(String constraint, SwarmNode server) {

@@ -8,6 +8,7 @@ import dev.trivet.swarm.docker.internal.api.MountSpec;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.TaskSpec;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -50,6 +51,9 @@ public final class SwarmSurvey {
           .setHostname(server.hostname())
           .setIsManager(server.isManager())
           .setIsUsable(server.isUsable())
+          .setIsEvicted(EvictionLabels.isEvicted(server))
+          .setEvictedMillis(
+              EvictionLabels.lastEviction(server).map(Instant::toEpochMilli).orElse(0L))
           .setMember(number.matches("[0-9]+") ? "n" + number : "");
     }
     manager.swarm().forEachService(survey::add);
@@ -85,7 +89,7 @@ public final class SwarmSurvey {
             .addAllConstraints(constraints);
     for (int index = 0; index < servers.size(); index++) {
       SwarmNode server = servers.get(index);
-      if (!constraints.stream().allMatch(constraint -> Constraints.allows(constraint, server))) {
+      if (!Constraints.allow(task, server)) {
         described.addExcludedServers(index);
       }
     }

@@ -10,7 +10,6 @@ import dev.trivet.swarm.docker.internal.api.DockerInfo;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
-import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -43,9 +42,22 @@ final class LocalDocker {
     this.address = new DaemonAddress.Unix(socket);
   }
 
-  /** Whether a request failed because no daemon listens, and not because that is slow. */
-  static boolean isDaemonGone(TrivetException failure) {
-    return failure.getCause() instanceof SocketException;
+  /**
+   * False once the daemon shuts down. Under systemd its socket stays open, so connections are then
+   * not rejected, but get no response even to the cheapest request.
+   */
+  boolean acceptsRequests() {
+    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
+      var _ = daemon.send("GET", "/_ping", null);
+      return true;
+    } catch (TrivetException _) {
+      return false;
+    }
+  }
+
+  /** Whether a request failed because it needs a manager. */
+  static boolean isFromWorker(TrivetException failure) {
+    return String.valueOf(failure.getMessage()).contains("not a swarm manager");
   }
 
   Self self() {
@@ -59,9 +71,23 @@ final class LocalDocker {
     return new Self(swarm.nodeId(), swarm.isManager());
   }
 
-  /** As HOST:PORT. */
-  List<String> managerAddresses() {
-    return read(DockerApi::info).swarm().managerAddresses();
+  List<Service> services() {
+    return read(docker -> docker.swarm().services());
+  }
+
+  /** Sets a label, unless the service has changed since it was read. */
+  void label(Service service, String name, String value) {
+    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
+      new DockerApi(daemon)
+          .swarm()
+          .update(
+              service.id(),
+              editor -> {
+                if (editor.spec().document().equals(service.spec().document())) {
+                  editor.setLabel(name, value);
+                }
+              });
+    }
   }
 
   /**

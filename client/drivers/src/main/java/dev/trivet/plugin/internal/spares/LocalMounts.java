@@ -1,6 +1,7 @@
 package dev.trivet.plugin.internal.spares;
 
 import java.nio.file.Path;
+import java.util.Set;
 
 /**
  * This server's mounts, as spares need them. Methods block, and throw {@link
@@ -19,11 +20,13 @@ public interface LocalMounts {
   /**
    * Makes a container the user of a reserved mount, and returns its directory. No other may be
    * using it.
+   *
+   * @param ownIds those that the same container has for other paths
    */
-  Path claim(String volume, String mountId);
+  Path claim(String volume, String mountId, Set<String> ownIds);
 
-  /** Whether the volume is reserved, and no container uses it. */
-  boolean isReservedOnly(String volume);
+  /** Whether the volume is reserved, and has no other users than these. */
+  boolean isReservedFor(String volume, Set<String> mountIds);
 
   /** Whether a mount that works has a container or a reservation. */
   boolean isInUse(String volume);

@@ -12,10 +12,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,11 +56,13 @@ final class Replica {
   private final Function<String, VolumeRecord> cluster;
   private final LocalMounts mounts;
   private final ServiceWatch watch;
-  private final ServerProbe probe = new ServerProbe();
   private final TakeoverRule rule;
   private final long beganNanos = System.nanoTime();
 
   @GuardedBy("this") private final Map<Call, DeferredLinks.Link> calls = new HashMap<>();
+
+  /** The mounts that its container has been given, one for each path. */
+  @GuardedBy("this") private final Set<Call> claims = new HashSet<>();
 
   @GuardedBy("this") private State state = State.WAITING;
 
@@ -72,13 +78,14 @@ final class Replica {
       List<String> volumes,
       Function<String, VolumeRecord> cluster,
       LocalMounts mounts,
-      LocalDocker docker) {
+      LocalDocker docker,
+      Predicate<String> isServerLost) {
     this.task = task;
     this.volumes = volumes;
     this.cluster = cluster;
     this.mounts = mounts;
     this.watch = new ServiceWatch(docker, task);
-    this.rule = new TakeoverRule(task.id(), probe::isAlive);
+    this.rule = new TakeoverRule(task.id(), isServerLost);
   }
 
   void start() {
@@ -95,8 +102,37 @@ final class Replica {
     return state == State.WAITING && isReady;
   }
 
-  synchronized boolean isStarting() {
-    return state == State.STARTING;
+  /** Whether it has the volume, and its container needs that at one more path. */
+  synchronized boolean mayClaim(String volume) {
+    Set<String> own = claimsOf(volume);
+    return state == State.STARTING
+        && volumes.contains(volume)
+        && own.size() < pathsOf(volume)
+        && mounts.isReservedFor(volume, own);
+  }
+
+  private long pathsOf(String volume) {
+    return task.container().mounts().stream()
+        .filter(mount -> mount.isVolume() && mount.source().equals(volume))
+        .count();
+  }
+
+  @GuardedBy("this") private Set<String> claimsOf(String volume) {
+    return claims.stream()
+        .filter(call -> call.volume().equals(volume))
+        .map(Call::mountId)
+        .collect(Collectors.toSet());
+  }
+
+  @GuardedBy("this") private Path claim(Call call) {
+    Path directory = mounts.claim(call.volume(), call.mountId(), claimsOf(call.volume()));
+    claims.add(call);
+    return directory;
+  }
+
+  /** The last view of its service while it waits; null otherwise. */
+  synchronized @Nullable ServiceView viewWhileWaiting() {
+    return state == State.WAITING ? watch.view() : null;
   }
 
   synchronized boolean hasEnded() {
@@ -114,7 +150,8 @@ final class Replica {
    */
   synchronized boolean expectsMount(String volume) {
     return state == State.WAITING
-        && calls.keySet().stream().noneMatch(call -> call.volume().equals(volume))
+        && calls.keySet().stream().filter(call -> call.volume().equals(volume)).count()
+            < pathsOf(volume)
         && calls.values().stream().noneMatch(DeferredLinks.Link::wasFollowed);
   }
 
@@ -124,7 +161,7 @@ final class Replica {
    */
   synchronized Path mount(String volume, String mountId, DeferredLinks links) {
     return switch (state) {
-      case STARTING -> mounts.claim(volume, mountId);
+      case STARTING -> claim(new Call(volume, mountId));
       case WAITING ->
           calls.computeIfAbsent(new Call(volume, mountId), _ -> links.add()).path().resolve(volume);
       case ENDED ->
@@ -134,6 +171,7 @@ final class Replica {
   }
 
   synchronized void unmount(String volume, String mountId) {
+    claims.remove(new Call(volume, mountId));
     DeferredLinks.Link link = calls.remove(new Call(volume, mountId));
     if (link != null) {
       link.cancel();
@@ -203,8 +241,6 @@ final class Replica {
       }
       if (decision == TakeoverRule.Decision.ASK_SWARM) {
         watch.refresh();
-      } else if (decision == TakeoverRule.Decision.WAIT) {
-        probe.reset();
       }
       Thread.sleep(decision == TakeoverRule.Decision.WAIT ? INTERVAL : CLOSE_INTERVAL);
     }
@@ -214,6 +250,9 @@ final class Replica {
   private Optional<String> objection(@Nullable ServiceView view) {
     if (watch.isDaemonGone()) {
       return Optional.of("Docker has stopped");
+    }
+    if (watch.wasDemoted()) {
+      return Optional.of("this server is no longer a manager");
     }
     if (view == null) {
       return Optional.empty();
@@ -288,7 +327,9 @@ final class Replica {
     if (state != State.WAITING) {
       return false;
     }
-    calls.keySet().forEach(call -> mounts.claim(call.volume(), call.mountId()));
+    for (Call call : calls.keySet()) {
+      var _ = claim(call);
+    }
     state = State.STARTING;
     LOG.info(getMarker("Replica.admitted"), "task {} has {} and starts", task.id(), volumes);
     calls.values().forEach(DeferredLinks.Link::open);
@@ -304,7 +345,6 @@ final class Replica {
       if (view != null && view.task(task.id()).filter(found -> !found.hasStopped()).isEmpty()) {
         return;
       }
-      probe.abortGossip();
       watch.refresh();
       Thread.sleep(CLOSE_INTERVAL);
     }

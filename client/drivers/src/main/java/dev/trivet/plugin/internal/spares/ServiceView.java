@@ -4,7 +4,6 @@ import dev.trivet.swarm.docker.internal.api.MountSpec;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -32,17 +31,11 @@ record ServiceView(
   }
 
   /**
-   * Whether the task has other settings than the service, or the running update is to replace it.
+   * Whether the task has other settings than the service. Swarm also updates for a new registry
+   * login, which is no reason to restart anything.
    */
   boolean isOutdated(Task task) {
-    if (service == null
-        || !service.isCurrent(task)
-        || task.spec().forceUpdate() != service.spec().task().forceUpdate()) {
-      return true;
-    }
-    Service.Update update = service.update();
-    Instant started = update == null ? null : update.startedAt();
-    return isUpdating() && started != null && task.createdAt().isBefore(started);
+    return service == null || !task.spec().hasSettingsOf(service.spec().task());
   }
 
   /** The tasks that the swarm wants on a server that is up, oldest first. */

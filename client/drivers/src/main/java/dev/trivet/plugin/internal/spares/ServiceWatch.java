@@ -25,6 +25,7 @@ final class ServiceWatch implements AutoCloseable {
   private volatile @Nullable ServiceView view;
   private volatile boolean hasStarted;
   private volatile boolean isDaemonGone;
+  private volatile boolean wasDemoted;
   private volatile boolean isClosed;
 
   ServiceWatch(LocalDocker docker, Task task) {
@@ -48,6 +49,10 @@ final class ServiceWatch implements AutoCloseable {
 
   boolean isDaemonGone() {
     return isDaemonGone;
+  }
+
+  boolean wasDemoted() {
+    return wasDemoted;
   }
 
   /** Asks for a new view soon. */
@@ -74,7 +79,8 @@ final class ServiceWatch implements AutoCloseable {
       hasStarted = docker.hasStarted(task.id());
       view = docker.view(task.serviceId());
     } catch (TrivetException e) {
-      isDaemonGone = LocalDocker.isDaemonGone(e);
+      wasDemoted = LocalDocker.isFromWorker(e);
+      isDaemonGone = !docker.acceptsRequests();
       LOG.debug("failed to ask Docker about task {}: {}", task.id(), e.getMessage());
     }
   }

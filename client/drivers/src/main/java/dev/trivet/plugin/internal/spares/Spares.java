@@ -1,10 +1,14 @@
 package dev.trivet.plugin.internal.spares;
 
+import com.google.common.collect.EvictingQueue;
 import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.DeferredLinks;
+import dev.trivet.plugin.internal.failover.LostServers;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.Task;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +16,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The replicas that wait on this server. Docker does not say which container a Mount is for, so a
@@ -20,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * task, which swarm replaces, but never gives a volume to two. Thread-safe.
  */
 public final class Spares implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
+
   /** Each has two virtual threads here, and one thread in Docker. */
   private static final int MAX_REPLICAS = 200;
 
@@ -43,18 +53,26 @@ public final class Spares implements AutoCloseable {
   private final Catalog catalog;
   private final LocalMounts mounts;
   private final Thread updater;
-  private final Thread connectionWatch;
+  private final LostServers lostServers;
 
   /**
    * By the id of their task. One that has ended stays while the swarm lists its task as starting.
    */
   @GuardedBy("this") private final Map<String, Replica> replicas = new HashMap<>();
 
+  /** The latest tasks whose Mount was rejected. The swarm lists them as starting for a moment. */
+  @GuardedBy("this") private final Queue<String> rejected = EvictingQueue.create(MAX_REPLICAS);
+
   @GuardedBy("this") private @Nullable DeferredLinks links;
 
   @GuardedBy("this") private boolean isClosed;
 
-  private Spares(Path mountsDirectory, Path dockerSocket, Catalog catalog, LocalMounts mounts) {
+  private Spares(
+      Path mountsDirectory,
+      Path dockerSocket,
+      Catalog catalog,
+      LocalMounts mounts,
+      LostServers lostServers) {
     this.mountsDirectory = mountsDirectory;
     this.docker = new LocalDocker(dockerSocket);
     this.catalog = catalog;
@@ -63,16 +81,18 @@ public final class Spares implements AutoCloseable {
         new OutdatedHolders(
             docker, () -> catalog.withSpares().stream().filter(mounts::isInUse).toList());
     this.updater = Thread.ofVirtual().name("outdated-holders").unstarted(holders::run);
-    this.connectionWatch =
-        Thread.ofVirtual().name("lost-managers").unstarted(new LostManagers(docker)::run);
+    this.lostServers = lostServers;
   }
 
-  /** Docker gets no request until a volume has spares, or a TCP connection seems lost. */
+  /** Docker gets no request until a volume has spares. */
   public static Spares start(
-      Path mountsDirectory, Path dockerSocket, Catalog catalog, LocalMounts mounts) {
-    Spares spares = new Spares(mountsDirectory, dockerSocket, catalog, mounts);
+      Path mountsDirectory,
+      Path dockerSocket,
+      Catalog catalog,
+      LocalMounts mounts,
+      LostServers lostServers) {
+    Spares spares = new Spares(mountsDirectory, dockerSocket, catalog, mounts, lostServers);
     spares.updater.start();
-    spares.connectionWatch.start();
     return spares;
   }
 
@@ -86,9 +106,7 @@ public final class Spares implements AutoCloseable {
     synchronized (this) {
       // A takeover must not need the swarm.
       for (Replica replica : replicas.values()) {
-        if (replica.isStarting()
-            && replica.volumes().contains(volume)
-            && mounts.isReservedOnly(volume)) {
+        if (replica.mayClaim(volume)) {
           return replica.mount(volume, mountId, links());
         }
       }
@@ -105,17 +123,32 @@ public final class Spares implements AutoCloseable {
     List<Task> starting = new ArrayList<>(docker.startingTasks(self.id(), volume));
     // A task with a health check counts as starting until that passes.
     starting.removeIf(task -> docker.hasStarted(task.id()));
-    return starting.isEmpty() ? null : assign(starting, volume, mountId);
+    if (starting.isEmpty()) {
+      return null;
+    }
+    lostServers.start();
+    return assign(
+        starting, volume, mountId, VolumeOwner.of(volume, docker.services()).orElse(null));
   }
 
-  private synchronized Path assign(List<Task> starting, String volume, String mountId) {
+  private synchronized Path assign(
+      List<Task> starting, String volume, String mountId, @Nullable Service owner) {
     if (isClosed) {
       throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
     }
     Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
     replicas.entrySet().removeIf(entry -> mayForget(entry.getValue(), listed.get(entry.getKey())));
     for (Task task : starting) {
+      if (rejected.contains(task.id())) {
+        continue;
+      }
       Replica known = replicas.get(task.id());
+      if (known == null && owner != null && !owner.id().equals(task.serviceId())) {
+        rejected.add(task.id());
+        throw ErrorCode.VOLUME_IN_USE.exception(
+            "volume %s has spares, so only the service %s may use it"
+                .formatted(volume, owner.name()));
+      }
       if (known == null) {
         return add(task, volume, mountId);
       }
@@ -144,7 +177,7 @@ public final class Spares implements AutoCloseable {
         ServiceView.volumesOf(task).stream()
             .filter(name -> name.equals(volume) || catalog.hasSpares(name))
             .toList();
-    Replica replica = new Replica(task, volumes, catalog::get, mounts, docker);
+    Replica replica = new Replica(task, volumes, catalog::get, mounts, docker, lostServers::isLost);
     Path path = replica.mount(volume, mountId, links());
     replicas.put(task.id(), replica);
     replica.start();
@@ -180,10 +213,31 @@ public final class Spares implements AutoCloseable {
 
   /** Fails the waiting tasks, which swarm then replaces. */
   @Override
-  public synchronized void close() {
-    isClosed = true;
+  public void close() {
     updater.interrupt();
-    connectionWatch.interrupt();
+    // Swarm must not hold these failures against a version that runs.
+    for (Service service : servicesWithStuckUpdates()) {
+      try {
+        StuckUpdates.end(docker, service);
+      } catch (TrivetException e) {
+        LOG.debug("failed to end the update of {}: {}", service.name(), e.getMessage());
+        break;
+      }
+    }
+    cancelAll();
+  }
+
+  private synchronized List<Service> servicesWithStuckUpdates() {
+    return replicas.values().stream()
+        .flatMap(replica -> Stream.ofNullable(replica.viewWhileWaiting()))
+        .filter(StuckUpdates::hasNothingToWaitFor)
+        .flatMap(view -> Stream.ofNullable(view.service()))
+        .distinct()
+        .toList();
+  }
+
+  private synchronized void cancelAll() {
+    isClosed = true;
     replicas.values().forEach(replica -> replica.cancel("the driver is stopping"));
     if (links != null) {
       links.close();

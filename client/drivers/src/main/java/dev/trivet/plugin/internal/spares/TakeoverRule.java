@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +37,7 @@ final class TakeoverRule {
   }
 
   private final String taskId;
-  private final Predicate<SwarmNode> isAlive;
+  private final Predicate<String> isServerLost;
 
   // When each was first seen; null while it does not hold.
   private @Nullable Long lateNanos;
@@ -48,9 +47,9 @@ final class TakeoverRule {
   /** When this replica last decided to replace a lapsed holder; null since a live one was seen. */
   private @Nullable Long takeoverNanos;
 
-  TakeoverRule(String taskId, Predicate<SwarmNode> isAlive) {
+  TakeoverRule(String taskId, Predicate<String> isServerLost) {
     this.taskId = taskId;
-    this.isAlive = isAlive;
+    this.isServerLost = isServerLost;
   }
 
   /** Why the task must never start; empty if it may. */
@@ -119,8 +118,6 @@ final class TakeoverRule {
     freeNanos = null;
     long late = requireNonNullElse(lateNanos, nowNanos);
     lateNanos = late;
-    // The probe takes time, so it begins before the lease has run out.
-    boolean isGone = held.stream().allMatch(volume -> isHolderGone(view, own, volume));
     boolean isViewNew = view.requestedNanos() - late >= 0;
     if (!held.stream().allMatch(TakeoverRule::isLapsed)) {
       lapsedNanos = null;
@@ -138,6 +135,7 @@ final class TakeoverRule {
     if (!isCurrent) {
       return Decision.ASK_SWARM;
     }
+    boolean isGone = held.stream().allMatch(volume -> isHolderGone(view, own, volume));
     if (!isGone && nowNanos - lapsed < PATIENCE.toNanos()) {
       return Decision.WATCH_CLOSELY;
     }
@@ -158,7 +156,7 @@ final class TakeoverRule {
                     .map(task -> task.nodeId().equals(server.id()))
                     .orElse(volume.getMountedBy().startsWith(server.hostname() + ",")))
         .filter(server -> !server.id().equals(own.nodeId()))
-        .noneMatch(isAlive);
+        .allMatch(server -> server.isDown() || isServerLost.test(server.id()));
   }
 
   private static Optional<Task> holderOf(ServiceView view, VolumeRecord volume) {

@@ -36,8 +36,8 @@ final class TakeoverRuleTest {
   private static final VolumeRecord LAPSED = lapsed("h1");
 
   private final Set<String> responding = new HashSet<>(Set.of("n1", "n2", "n3"));
-  private final TakeoverRule rule =
-      new TakeoverRule("s2", server -> responding.contains(server.id()));
+  private final Set<String> down = new HashSet<>();
+  private final TakeoverRule rule = new TakeoverRule("s2", server -> !responding.contains(server));
   private final Json service = Json.parse("{Spec: {TaskTemplate: {ContainerSpec: {Image: old}}}}");
   private final Map<String, Json> tasks = new LinkedHashMap<>();
   private long nowNanos = 1;
@@ -74,7 +74,9 @@ final class TakeoverRuleTest {
             .map(
                 name ->
                     PartialResponses.node(
-                        Json.parse("{ID: %1$s, Description: {Hostname: %1$s}}".formatted(name))))
+                        Json.parse(
+                            "{ID: %1$s, Description: {Hostname: %1$s}, Status: {State: %2$s}}"
+                                .formatted(name, down.contains(name) ? "down" : "ready"))))
             .toList();
     return new ServiceView(
         PartialResponses.service(service),
@@ -125,6 +127,28 @@ final class TakeoverRuleTest {
     addTask("h1", "n1", "old", "failed", 1);
     view = askSwarm();
     assertThat(see(LAPSED)).isEqualTo(MOUNT);
+  }
+
+  @Test
+  void aFrozenServerLosesTheVolumeOnceSwarmHasGivenItUp() {
+    assertThat(see(LAPSED)).isEqualTo(WATCH_CLOSELY);
+    down.add("n1");
+    view = askSwarm();
+    assertThat(see(LAPSED)).isEqualTo(MOUNT);
+  }
+
+  @Test
+  void anUpdateThatChangesNoSettingStopsNothingAndIsEnded() {
+    assertThat(StuckUpdates.hasNothingToWaitFor(view)).isFalse();
+    beginUpdate("old");
+    addTask("s2", "n2", "old", "preparing", 11);
+    assertThat(OutdatedHolders.mustStop(askSwarm(), view.task("h1").orElseThrow())).isFalse();
+    assertThat(StuckUpdates.hasNothingToWaitFor(askSwarm())).isTrue();
+
+    beginUpdate("new");
+    assertThat(StuckUpdates.hasNothingToWaitFor(askSwarm())).as("the old version runs").isFalse();
+    shutDown("h1");
+    assertThat(StuckUpdates.hasNothingToWaitFor(askSwarm())).as("nothing runs").isFalse();
   }
 
   @Test
@@ -226,7 +250,14 @@ final class TakeoverRuleTest {
     assertThat(rule.objection(view)).isEmpty();
     assertThat(rule.objection(new ServiceView(null, view.tasks(), view.servers(), 0))).isPresent();
     beginUpdate("old");
-    assertThat(rule.objection(askSwarm())).as("an update of other settings").isPresent();
+    assertThat(rule.objection(askSwarm())).as("an update for a new registry login").isEmpty();
+    service
+        .child("Spec", "TaskTemplate", "Placement")
+        .put("Constraints", List.of("node.role==manager"));
+    assertThat(rule.objection(askSwarm())).as("another constraint").isEmpty();
+    service.child("Spec", "TaskTemplate", "Resources", "Limits").put("MemoryBytes", 1);
+    assertThat(rule.objection(askSwarm())).as("another limit").isPresent();
+    service.at("Spec", "TaskTemplate").remove("Resources");
     beginUpdate("new");
     service.remove("UpdateStatus");
     assertThat(rule.objection(askSwarm())).as("another image").isPresent();

@@ -41,7 +41,8 @@ public final class Adoption {
       ComposeProject.Source source,
       String stack,
       @Nullable Path stackFile,
-      List<String> keptLocal) {}
+      List<String> keptLocal,
+      boolean wantsSpares) {}
 
   /** The adopted stack, and the commands that undo the adoption. */
   public record Result(String stack, Path stackFile, String deployCommand, List<String> wayBack) {}
@@ -142,7 +143,7 @@ public final class Adoption {
         Planner.plan(
             project,
             inventory(containers, jobs),
-            new Planner.Choices(stack, file.path(), request.keptLocal()));
+            new Planner.Choices(stack, file.path(), request.keptLocal(), request.wantsSpares()));
     List<Container> stopped = old.toStop(plan, containers);
     present(plan, stopped, user);
     try (ClusterConnection cluster =

@@ -78,8 +78,8 @@ final class FailoverAdvice {
     return databaseOf(service, Settings.entries(container.inspected().environment())).isPresent();
   }
 
-  /** A database that may move between the managers gets a spare on each of two others. */
-  static boolean getsSpares(Draft service) {
+  /** A database that may move between the managers can have a spare on each of two others. */
+  static boolean canHaveSpares(Draft service) {
     return !service.isPinned
         && databaseOf(service).isPresent()
         && service.source.texts("deploy", "placement", "constraints").stream()

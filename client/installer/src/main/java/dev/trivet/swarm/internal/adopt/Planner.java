@@ -31,8 +31,10 @@ public final class Planner {
    *
    * @param stackFile absolute
    * @param keptLocal the volumes and paths that are not copied
+   * @param wantsSpares whether databases get spares
    */
-  public record Choices(String stack, Path stackFile, List<String> keptLocal) {}
+  public record Choices(
+      String stack, Path stackFile, List<String> keptLocal, boolean wantsSpares) {}
 
   private final ComposeProject project;
   private final Inventory inventory;

@@ -240,7 +240,10 @@ final class Storage {
     // Docker would fill an empty volume from the image, but not an empty directory. The option that
     // prevents this would lock the containers of spares.
     boolean skipsImageFiles =
-        mount.type().equals("bind") && !(FailoverAdvice.getsSpares(service) && hasFiles(directory));
+        mount.type().equals("bind")
+            && !(choices.wantsSpares()
+                && FailoverAdvice.canHaveSpares(service)
+                && hasFiles(directory));
     service.append(mount.from("volume", volume.key, skipsImageFiles), "volumes");
     String server = inventory.elsewhere().get(service.name);
     if (server != null) {
@@ -341,7 +344,9 @@ final class Storage {
         checkNesting(volume, real(directory));
       }
       boolean hasSpares =
-          !volume.isShared() && volume.users.stream().allMatch(FailoverAdvice::getsSpares);
+          choices.wantsSpares()
+              && !volume.isShared()
+              && volume.users.stream().allMatch(FailoverAdvice::canHaveSpares);
       if (hasSpares) {
         definitions.child(volume.key, "driver_opts").put("spares", "true");
       }

@@ -3,6 +3,7 @@ package dev.trivet.swarm.internal.operations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
@@ -130,7 +131,8 @@ public final class Maintenance {
   }
 
   private static boolean isInService(SwarmNode server) {
-    return server.isUsable() || server.state().equals("pause");
+    return server.isUsable()
+        || (server.state().equals("pause") && !EvictionLabels.isEvicted(server));
   }
 
   /**

@@ -39,12 +39,15 @@ public final class ServiceStatus {
     }
   }
 
-  /** Too few managers, and the services that the verdict reports. */
+  /** Too few managers, slow failovers, and the services that the verdict reports. */
   public static List<String> problems(ServicesCheck check) {
     List<String> problems = new ArrayList<>();
     if (check.hasManagers()) {
       problems.add(check.getManagers().getText() + "; " + check.getManagers().getNextStep());
     }
+    check
+        .getFailoverProblemsList()
+        .forEach(problem -> problems.add("a failover may have to wait for swarm: " + problem));
     for (ServiceCheck service : check.getServicesList()) {
       if (service.getIsAlerting()) {
         problems.add(

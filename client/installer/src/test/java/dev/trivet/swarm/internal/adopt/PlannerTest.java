@@ -37,6 +37,7 @@ final class PlannerTest {
   private final Map<String, String> elsewhere = new HashMap<>();
   private final List<Json> written = new ArrayList<>();
   private boolean isStack;
+  private boolean wantsSpares = true;
 
   PlannerTest(@TempDir Path directory) {
     this.directory = directory;
@@ -439,6 +440,17 @@ final class PlannerTest {
   }
 
   @Test
+  void aDatabaseHasOneReplicaUnlessSparesAreWanted() {
+    wantsSpares = false;
+
+    Plan plan = plan("services: {db: {image: postgres, volumes: ['db:/var/lib/pg']}}");
+
+    assertThat(plan.volumes()).singleElement().matches(volume -> !volume.hasSpares());
+    assertThat(plan.document().number("services", "db", "deploy", "replicas")).isOne();
+    assertThat(plan.document().has("services", "db", "deploy", "placement")).isFalse();
+  }
+
+  @Test
   void aDatabaseOnWorkersGetsNoSpares() {
     Plan plan =
         plan(
@@ -546,7 +558,8 @@ final class PlannerTest {
             volumes,
             name -> Optional.ofNullable(images.get(name)).map(PartialResponses::image),
             new Inventory.Swarm("n1", Set.of(), 1450, Set.of(9000L))),
-        new Planner.Choices("blog", directory.resolve("blog.stack.yml"), List.of(keptLocal)));
+        new Planner.Choices(
+            "blog", directory.resolve("blog.stack.yml"), List.of(keptLocal), wantsSpares));
   }
 
   private Json yaml(String text) {

@@ -1,6 +1,8 @@
 package dev.trivet.swarm.docker.internal.api;
 
 import dev.trivet.swarm.docker.Json;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -25,6 +27,8 @@ public record ServiceSpec(
     boolean updateStartsFirst,
     boolean rollbackStartsFirst,
     Document document) {
+  private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
+
   /** How many tasks a service has. */
   public enum Mode {
     REPLICATED,
@@ -100,6 +104,26 @@ public record ServiceSpec(
 
   public boolean isJob() {
     return mode == Mode.JOB;
+  }
+
+  /**
+   * Whether it publishes a fixed port on the server of each task, which so has room for only one.
+   */
+  public boolean needsPortOfServer() {
+    return document.copy().list("EndpointSpec", "Ports").stream()
+        .anyMatch(
+            port -> port.text("PublishMode").equals("host") && port.number("PublishedPort") != 0);
+  }
+
+  /** How long an update or a rollback may go on after its last task has started. */
+  public Duration updateWatchTime() {
+    Json spec = document.copy();
+    Duration longest = DEFAULT_MONITOR;
+    for (Json settings : List.of(spec.at("UpdateConfig"), spec.at("RollbackConfig"))) {
+      Duration delays = Duration.ofNanos(settings.number("Delay")).multipliedBy(replicas + 1);
+      longest = Collections.max(List.of(longest, delays.plusNanos(settings.number("Monitor"))));
+    }
+    return longest;
   }
 
   /** Starts a change of a copy. */

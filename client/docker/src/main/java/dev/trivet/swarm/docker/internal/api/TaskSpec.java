@@ -1,5 +1,6 @@
 package dev.trivet.swarm.docker.internal.api;
 
+import dev.trivet.swarm.docker.Json;
 import java.util.List;
 
 /**
@@ -19,7 +20,8 @@ public record TaskSpec(
     String restartCondition,
     long maxRestartAttempts,
     long memoryLimitBytes,
-    long forceUpdate) {
+    long forceUpdate,
+    Document document) {
   private static final String ANY = "any";
 
   static TaskSpec parse(Fields spec) {
@@ -33,7 +35,29 @@ public record TaskSpec(
         condition.isEmpty() ? ANY : condition,
         spec.numberOrZero("RestartPolicy", "MaxAttempts"),
         spec.numberOrZero("Resources", "Limits", "MemoryBytes"),
-        spec.numberOrZero("ForceUpdate"));
+        spec.numberOrZero("ForceUpdate"),
+        spec.document());
+  }
+
+  /**
+   * Whether both have the same settings. Constraints do not count, because swarm keeps a task whose
+   * server meets the new ones.
+   */
+  public boolean hasSettingsOf(TaskSpec other) {
+    return withoutConstraints().equals(other.withoutConstraints());
+  }
+
+  private Document withoutConstraints() {
+    Json settings = document.copy();
+    settings.child("Placement").remove("Constraints");
+    // Docker shows this only in a service.
+    settings.remove("Runtime");
+    return new Document(settings.element());
+  }
+
+  /** Whether swarm replaces a task that has failed, at least once. */
+  public boolean restartsAfterFailure() {
+    return !restartCondition.equals("none");
   }
 
   public boolean hasContainer() {

@@ -201,7 +201,14 @@ abstract class ResponsesContract {
                 ServiceSpec.Mode.REPLICATED,
                 1,
                 new TaskSpec(
-                    container, List.of("node.role==manager"), 1, "on-failure", 4, 64L << 20, 1),
+                    container,
+                    List.of("node.role==manager"),
+                    1,
+                    "on-failure",
+                    4,
+                    64L << 20,
+                    1,
+                    web.spec().task().document()),
                 List.of(swarm.network("back").id()),
                 List.of(new ServiceSpec.Port(80, 8080)),
                 true,
@@ -240,7 +247,16 @@ abstract class ResponsesContract {
     assertThat(global.update()).isNull();
     assertThat(global.container().stopGracePeriod()).isNull();
     assertThat(global.spec().task())
-        .isEqualTo(new TaskSpec(global.container(), List.of("node.id==none"), 0, "any", 0, 0, 0));
+        .isEqualTo(
+            new TaskSpec(
+                global.container(),
+                List.of("node.id==none"),
+                0,
+                "any",
+                0,
+                0,
+                0,
+                global.spec().task().document()));
     assertThat(swarm.services())
         .map(Service::spec)
         .extracting(ServiceSpec::name, ServiceSpec::mode, ServiceSpec::rollbackStartsFirst)
@@ -261,9 +277,11 @@ abstract class ResponsesContract {
 
     assertThat(tasks).hasSize(2).allMatch(task -> task.desiredState() == Task.State.RUNNING);
     assertThat(waiting.describe()).startsWith("pending (no suitable node");
+    assertThat(waiting.spec().hasSettingsOf(web.spec().task())).isTrue();
+    assertThat(old.spec().hasSettingsOf(web.spec().task())).isFalse();
+    assertThat(web.spec().needsPortOfServer()).isTrue();
     assertThat(waiting.nodeId()).isEmpty();
     assertThat(waiting.containerId()).isEmpty();
-    assertThat(waiting.spec()).isEqualTo(web.spec().task());
     assertThat(old.describe()).isEqualTo("starting");
     assertThat(old.nodeId()).isEqualTo(docker.info().swarm().nodeId());
     assertThat(old.addresses()).singleElement().asString().matches("10\\.200\\.7\\.\\d+/24");

@@ -1,0 +1,55 @@
+package dev.trivet.swarm.docker.internal;
+
+import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/**
+ * How the swarm remembers that Trivet has paused a lost server. The pause and its label change in
+ * one update, so any manager can end the pause, and none ends that of an operator.
+ */
+public final class EvictionLabels {
+  private static final String PAUSED = "dev.trivet.evicted";
+  private static final String LAST = "dev.trivet.last-eviction";
+  private static final String AVAILABILITY = "Availability";
+  private static final String LABELS = "Labels";
+
+  private EvictionLabels() {}
+
+  public static boolean isEvicted(SwarmNode server) {
+    return server.labels().containsKey(PAUSED);
+  }
+
+  public static Optional<Instant> lastEviction(SwarmNode server) {
+    try {
+      return Optional.of(Instant.parse(server.label(LAST)));
+    } catch (DateTimeParseException _) {
+      return Optional.empty();
+    }
+  }
+
+  /** Pauses a server by its spec, unless it is paused or drained already. */
+  public static void pause(Json spec, Instant now) {
+    if (spec.text(AVAILABILITY).equals("active")) {
+      spec.put(AVAILABILITY, "pause").child(LABELS).put(PAUSED, "true");
+      recordTime(spec, now);
+    }
+  }
+
+  public static void recordTime(Json spec, Instant now) {
+    spec.child(LABELS).put(LAST, now.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  /** Ends Trivet's pause. If an operator has drained the server meanwhile, it stays drained. */
+  public static void release(Json spec) {
+    if (spec.has(LABELS, PAUSED)) {
+      spec.at(LABELS).remove(PAUSED);
+      if (spec.text(AVAILABILITY).equals("pause")) {
+        spec.put(AVAILABILITY, "active");
+      }
+    }
+  }
+}
