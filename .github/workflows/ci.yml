@@ -1,5 +1,6 @@
-# Runs the stages of .ci/run side by side for every change, and all tests each week and for a tag. For a tag vVERSION, it then builds the
-# release, pushes the image and the chart to the repository's own registry, and attaches the files to a draft, and publishes the manual.
+# Runs the stages of .ci/run side by side for every change, an operator's week each night, and all tests each week and for a tag.
+# For a tag vVERSION, it then builds the release, pushes the image and the chart to the repository's own registry,
+# attaches the files to a draft, and publishes the manual.
 name: CI
 
 on:
@@ -9,6 +10,7 @@ on:
   pull_request:
   schedule:
     - cron: "17 2 * * 0"
+    - cron: "17 2 * * 1-6"
   workflow_dispatch:
 
 permissions:
@@ -38,9 +40,28 @@ jobs:
           # A new machine has no records, so all areas are due, and their job has the time for all.
           CI_SECONDS: 5100
 
+  # Each night has a new seed. On Sundays it is one of all tests.
+  week:
+    if: github.event.schedule == '17 2 * * 1-6'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      options: --privileged --init --volume /tmp --volume /var/tmp
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git libc6-dev procps
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25", cache: maven}
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
+      - run: .ci/prepare-cgroups && .ci/install --all && CI=true chaos-tests/swarm/week --steps 40
+
   # One machine would need longer than a job may take.
   all:
-    if: github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.ref_type == 'tag' || github.event.schedule == '17 2 * * 0' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:

@@ -26,7 +26,6 @@ deploy_postgres() { # deploy_postgres [OPTION...]
   await_postgres
 }
 is_on_network() { [[ -n $(container_of "$1" postgres_keep-network) ]]; } # is_on_network SERVER
-has_spare() { on "$1" volume inspect -f '{{.Status.here}}' "$2" | grep -q 'a spare is waiting'; } # has_spare SERVER VOLUME
 await_postgres() {
   sql_servers 1 2 3
   within 600 "PostgreSQL accepts a commit" sql 'create table if not exists commits (n bigint primary key)'

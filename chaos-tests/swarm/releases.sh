@@ -32,7 +32,6 @@ test_release() {
   printed quickstart.md Install | tail -n 1 | in_download POSTGRES_IMAGE="$POSTGRES_IMAGE"
   within 600 "the quickstart's row is written" quickstart_sql 2 1
   for i in 1 3; do on 1 node update --availability active "n$i" >/dev/null; done
-  for i in 1 3; do within 120 "a spare waits on server $i" has_spare "$i" postgres_data; done
   watch_survivors 2
   lab kill-node 2
   within 180 "another server has the row" row_is_kept

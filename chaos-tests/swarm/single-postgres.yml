@@ -1,4 +1,4 @@
-# PostgreSQL without spares, which swarm itself moves. This is the example of version 0.4.0, and must keep working.
+# The example of version 0.4.0 for PostgreSQL, which must keep working.
 version: "3.8"
 
 services:

@@ -90,6 +90,11 @@ public final class ChaosMain {
               "ENDPOINTS",
               "write to an existing cluster, then verify"),
           new Subcommand(
+              "week",
+              "WeekCommand",
+              "[OPTIONS]",
+              "an operator's week; chaos-tests/swarm/week starts its lab"),
+          new Subcommand(
               "failover",
               "bench.Failovers",
               "KILLS TRANSFERS DIR",

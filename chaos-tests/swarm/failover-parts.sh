@@ -1,5 +1,5 @@
-# shellcheck shell=bash disable=SC2154,SC2034  # common.sh and spares-lab.sh set and read the variables
-# The parts of `spares` that make servers, managers and Trivet fail.
+# shellcheck shell=bash disable=SC2154,SC2034  # common.sh and failover-lab.sh set and read the variables
+# The parts of `failover`.
 
 managers_traffic() { # managers_traffic -I|-D: blocks or unblocks what the managers send each other
   local i
@@ -14,6 +14,7 @@ test_no_quorum() {
   start_client postgres "$(others "$victim" | head -n 1)"
   # The driver names the holder's container to the cluster within a few seconds.
   within 60 "the cluster knows the holder's task" eval 'trivet volume inspect postgres_data -o json | grep -q postgres_db\\.'
+  within 90 "the status names the spares" eval "{ trivet swarm status || true; } | grep -E 'postgres_db: runs on n$victim; spares are ready on n., n.'"
   managers_traffic -I
   blocked=$SECONDS
   within 120 "the managers have no quorum" has_no_quorum
@@ -52,28 +53,50 @@ test_partition() {
   stop_client postgres
 }
 
-test_reboot() {
-  local i before spare
-  deploy_database postgres
-  before=$(running postgres_db)
-  spare=$(others "${before% *}" | head -n 1)
-  manager=${before% *}
-  start_client postgres "$manager"
-  lab exec "$spare" pkill -x dockerd
-  within 150 "Docker stops although a spare waits" eval "! lab exec $spare pidof dockerd"
-  lab kill-node "$spare" &>/dev/null || true
-  restore_power "$spare"
-  await_spares postgres_db
-  [[ $(running postgres_db) == "$before" ]] || fail "the database has moved"
+evictions() { on "$manager" node inspect -f '{{index .Spec.Labels "dev.trivet.last-eviction"}}' n1 n2 n3; }
+availability_is() { [[ $(ON_TIMEOUT=10 on "$manager" node inspect -f '{{.Spec.Availability}}' "n$1") == "$2" ]]; } # ... SERVER AVAILABILITY
 
-  stop_client postgres
-  for i in 1 2 3; do lab kill-node "$i" >/dev/null; done
-  for i in 1 2 3; do lab start-node "$i" >/dev/null & done
-  wait
+test_hazards() {
+  local before evicted round victim i
+  deploy_database single
+  before=$(running single_db) evicted=$(evictions) victim=${before% *}
+  manager=$(others "$victim" | head -n 1)
+  for ((round = 0; round < ${FAILOVER_GAPS:-20}; round++)); do
+    lab briefly $((5 - round % 5)) partition "$victim" -- heal
+    sleep 4
+  done
+  say "only one manager cannot reach it"
+  lab briefly 10 partition "$victim" "$manager" -- heal
+  within 90 "the swarm has three managers" swarm_is_whole
+  [[ $(running single_db) == "$before" && $(evictions) == "$evicted" ]] || fail "a short gap or a minority has evicted a server"
+
+  say "the drivers that evict it are killed before it returns"
+  lab partition "$victim"
+  within 90 "it is paused" availability_is "$victim" pause
+  within 90 "the database runs elsewhere" runs_on_other single_db "$victim"
+  { trivet swarm status --docker-host "unix://$LAB_DIR/n$manager/run/docker.sock" || true; } | grep "n$victim was lost at .* paused until" || fail "the status does not show the eviction"
+  within 60 "the verdict does" eval "{ trivet cluster status || true; } | grep 'n$victim stopped responding'"
+  [[ $(on "$manager" node inspect -f '{{.Spec.Availability}}' n1 n2 n3 | grep -c pause) == 1 ]] || fail "the isolated server has evicted another"
+  for i in $(others "$victim"); do on "$i" rm -f trivet-volume-driver >/dev/null; done
+  lab heal
   await_recovery
-  await_spares postgres_db
-  within 120 "the database responds" query postgres 'select 1'
-  require_commits postgres
+  within 120 "it is active again" availability_is "$victim" active
+  within 120 "the database runs once" runs_once single_db
+
+  say "an operator has paused the server that is lost"
+  within 180 "the status finds no problem" trivet swarm status
+  victim=$(holder_of single_db) manager=$(others "$victim" | head -n 1)
+  on "$manager" node update --availability pause "n$victim" >/dev/null
+  lab partition "$victim"
+  within 90 "the database runs elsewhere" runs_on_other single_db "$victim"
+  lab heal
+  within 120 "the database runs once" runs_once single_db
+  sleep 10
+  availability_is "$victim" pause || fail "the operator's pause was undone"
+  on "$manager" node update --availability active "n$victim" >/dev/null
+  await_recovery
+  i=$(cat "$LAB_DIR"/n*/dockerd.log | grep -c 'security handshake.*\(EOF\|reset\)' || true)
+  ((i < 100)) || fail "Docker has logged $i probes"
 }
 
 trivet_leader() { trivet cluster status -o json | sed -n 's/.*"leader": *"n\([0-9]\)".*/\1/p' | head -n 1; }
@@ -101,7 +124,7 @@ restart_driver() {
   ON_TIMEOUT=200 on "$1" restart trivet-volume-driver >/dev/null
 }
 upgrade_trivet() {
-  local i next=trivet:spares-$RANDOM daemons=()
+  local i next=trivet:next-$RANDOM daemons=()
   say "upgrading Trivet"
   printf 'FROM %s\nLABEL next=%s\n' "$image" "$next" | DOCKER_BUILDKIT=0 on 1 build -q -t "$next" - >/dev/null
   for i in 1 2 3; do daemons+=(--daemon "$LAB_NET.$i=unix://$LAB_DIR/n$i/run/docker.sock"); done
@@ -109,9 +132,10 @@ upgrade_trivet() {
 }
 
 test_steady() {
-  local before holder load fault seconds=${SPARES_STEADY_SECONDS:-1800} end
+  local before evicted holder load fault seconds=${FAILOVER_STEADY_SECONDS:-1800} end
   deploy_database postgres
-  before=$(running postgres_db)
+  deploy_database single
+  before=$(running postgres_db) evicted=$(evictions)
   holder=${before% *}
   on "$holder" exec "${before#* }" pgbench -q -i -s 2 -U postgres postgres
   ON_TIMEOUT=$((seconds + 900)) on "$holder" exec "${before#* }" pgbench -c 4 -R 50 -T "$seconds" -U postgres postgres >"$work/pgbench" 2>&1 &
@@ -122,6 +146,7 @@ test_steady() {
       await_spares postgres_db
       "$fault" "$holder"
       [[ $(running postgres_db) == "$before" ]] || fail "$fault has moved the database"
+      [[ $(evictions) == "$evicted" ]] || fail "$fault has evicted a server"
     done
     set -- kill_trivet_leader
     sleep 20
@@ -166,6 +191,7 @@ cut_database() {
   done
   sleep $((6 + RANDOM % 3)).$((RANDOM % 10))
   say "power cut of server $victim, the swarm's $role, with ${lost[*]}; Trivet's leader is on server $(trivet_leader)"
+  watch_survivors "$victim"
   cut_power "$victim"
   for database in "${@:2}"; do
     # A commit that began just before the links vanished may still be that of the lost server.
@@ -182,6 +208,7 @@ cut_database() {
     require_commits "$database"
   done
   restore_power "$victim"
+  require_survivors_kept
 }
 
 print_times() { # print_times PATTERN
@@ -199,7 +226,7 @@ test_cuts() {
   local round roles=(leader follower) databases=(postgres mariadb) first
   deploy_database postgres
   deploy_database mariadb
-  for ((round = 0; round < ${SPARES_CUTS:-20}; round++)); do
+  for ((round = 0; round < ${FAILOVER_CUTS:-20}; round++)); do
     first=$((round / 2 % 2))
     cut_database "${roles[round % 2]}" "${databases[first]}" "${databases[1 - first]}"
     await_spares postgres_db
@@ -211,16 +238,15 @@ test_cuts() {
 
 test_single() {
   local round constraint roles=(leader follower) operators=('==' '!=')
-  remove_database postgres
-  remove_database mariadb
   deploy_database single
-  for ((round = 0; round < ${SPARES_SINGLE_CUTS:-4}; round++)); do
+  for ((round = 0; round < ${FAILOVER_CUTS:-20}; round++)); do
     constraint="node.hostname ${operators[round % 2]} n$(swarm_leader)"
     on "$manager" service update --detach --no-resolve-image --constraint-add "$constraint" single_db >/dev/null
-    sleep 10
+    sleep 3
     within 120 "it responds" query single 'select 1'
     on "$manager" service update --detach --no-resolve-image --constraint-rm "$constraint" single_db >/dev/null
     cut_database "${roles[round % 2]}" single
+    within 60 "it runs once" runs_once single_db
   done
   for round in single 'single leader' 'single follower'; do print_times "$round" || true; done
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034  # common.sh sets and reads the variables
-# The databases and clients of `spares`. A database is named by its stack: postgres, mariadb or single.
+# The databases and clients of `failover`. A database is named by its stack: postgres and mariadb have spares, and single has none.
 
 export POSTGRES_PASSWORD=example MARIADB_ROOT_PASSWORD=example
 declare -A client_servers=()
@@ -62,20 +62,12 @@ query() { # query DATABASE STATEMENT: inside the database's container
 }
 
 deploy_database() {
-  local file=$home/deploy/examples/$1.yml
-  [[ $1 != single ]] || file=$here/single-postgres.yml
-  on "$manager" service inspect "$1_db" &>/dev/null || on "$manager" stack deploy --resolve-image never -c "$file" "$1" >/dev/null
+  local files=(-c "$home/deploy/examples/$1.yml" -c "$here/spares.yml")
+  [[ $1 != single ]] || files=(-c "$home/deploy/examples/postgres-private.yml")
+  on "$manager" service inspect "$1_db" &>/dev/null || on "$manager" stack deploy --resolve-image never "${files[@]}" "$1" >/dev/null
   within 400 "$1 accepts a commit" query "$1" 'create table if not exists commits (n bigint primary key)'
   [[ $1 == single ]] || await_spares "$1_db"
   touch "$work/$1.committed"
-}
-
-has_no_container() { [[ -z $(running "$1") ]]; }
-is_unmounted() { on "$manager" volume inspect -f '{{.Status.mounted}}' "$1" | grep -qx nowhere; }
-remove_database() {
-  on "$manager" service inspect "$1_db" &>/dev/null || return 0
-  on "$manager" service rm "$1_db" >/dev/null
-  within 90 "$1 has stopped" has_no_container "$1_db"
 }
 
 # start_client DATABASE SERVER: a container that commits one row after another, and records the start and end of each that is acknowledged.
