@@ -239,6 +239,10 @@ final class Operator {
       lab.comment("swarm has rolled " + app.service() + " back to version " + inSwarm.version());
       rollbacks.add(new Rollback(app, deployed.updatedMillis, deployed.releases.size()));
       setCurrent(inSwarm.withReplicas((int) service.spec().replicas()));
+    } else if (inSwarm != null && inSwarm.version() != current.version()) {
+      throw new Stopped(
+          "swarm has rolled %s back to version %d for no fault"
+              .formatted(app.service(), inSwarm.version()));
     } else if (update != null
         && update.state().endsWith("paused")
         && !current.isBroken()

@@ -92,13 +92,15 @@ final class LocalDocker {
 
   /**
    * The tasks on a server that have the volume and whose container may be yet to start, oldest
-   * first.
+   * first. Those that the swarm has given up come last, because Docker may have abandoned them
+   * before their Mount.
    */
   List<Task> startingTasks(String serverId, String volume) {
     return tasks("node", serverId).stream()
         .filter(task -> !task.hasStopped() && task.state() != Task.State.RUNNING)
         .filter(task -> ServiceView.volumesOf(task).contains(volume))
-        .sorted(Comparator.comparing(Task::createdAt))
+        .sorted(
+            Comparator.comparing((Task task) -> !task.isWanted()).thenComparing(Task::createdAt))
         .toList();
   }
 
