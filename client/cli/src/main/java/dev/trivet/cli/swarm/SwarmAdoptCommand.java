@@ -1,7 +1,7 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeExport;
-import dev.trivet.archive.VolumeImport;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
@@ -12,10 +12,10 @@ import dev.trivet.swarm.internal.adopt.Adoption;
 import dev.trivet.swarm.internal.adopt.Archives;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -76,7 +76,28 @@ final class SwarmAdoptCommand implements Callable<Integer> {
   @Option(names = "--spares", description = "Give each database two spares.")
   private boolean wantsSpares;
 
-  @Option(names = "--dry-run", description = "Only show the plan and write the stack file.")
+  @Option(
+      names = "--job",
+      paramLabel = "SERVICE",
+      split = ",",
+      description = "This service runs to an end.")
+  private List<String> jobs = List.of();
+
+  @Option(
+      names = "--not-job",
+      paramLabel = "SERVICE",
+      split = ",",
+      description = "This service keeps running.")
+  private List<String> notJobs = List.of();
+
+  @Option(
+      names = "--undo",
+      description = "Go back to the old containers and data, and remove the stack and its volumes.")
+  private boolean undoes;
+
+  @Option(
+      names = "--dry-run",
+      description = "Only show the plan, write the stack file, and let swarm check it.")
   private boolean isDryRun;
 
   @Mixin private final Confirmation confirmation = new Confirmation();
@@ -92,9 +113,14 @@ final class SwarmAdoptCommand implements Callable<Integer> {
             stack.strip(),
             stackFile == null ? null : absolute(stackFile),
             keptLocal,
-            wantsSpares);
+            wantsSpares,
+            jobs,
+            notJobs);
     try (Session session = swarm.open(output, login, isDryRun)) {
-      Adoption.Result result = Adoption.run(session.internal(), request, new Tar(), new Terminal());
+      Adoption.Result result =
+          undoes
+              ? Adoption.undo(session.internal(), request, new Tar(), new Terminal())
+              : Adoption.run(session.internal(), request, new Tar(), new Terminal());
       Json json =
           Json.object()
               .put("stack", result.stack())
@@ -139,6 +165,13 @@ final class SwarmAdoptCommand implements Callable<Integer> {
   }
 
   private void print(Adoption.Result result) {
+    if (undoes) {
+      output.line(
+          isDryRun
+              ? "dry run: the adoption can be undone"
+              : "The application runs on its old data.");
+      return;
+    }
     if (isDryRun) {
       output.line("dry run: nothing but the stack's files was written");
       return;
@@ -166,9 +199,25 @@ final class SwarmAdoptCommand implements Callable<Integer> {
 
   private final class Tar implements Archives {
     @Override
-    public void importVolume(TrivetClient client, String volume, InputStream tar)
-        throws IOException {
-      var _ = VolumeImport.read(client, volume, tar, this::warn);
+    public Mirror mirror(TrivetClient client, String volume, Path directory) {
+      DirectoryMirror mirror =
+          new DirectoryMirror(client, volume, directory, InstantSource.system());
+      return new Mirror() {
+        @Override
+        public long copy(boolean isLast) throws IOException {
+          return mirror.copy(isLast);
+        }
+
+        @Override
+        public long readBytes() {
+          return mirror.readBytes();
+        }
+
+        @Override
+        public void close() {
+          mirror.close();
+        }
+      };
     }
 
     @Override

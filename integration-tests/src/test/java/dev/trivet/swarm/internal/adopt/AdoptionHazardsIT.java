@@ -56,6 +56,8 @@ final class AdoptionHazardsIT {
       server.start();
       shell(server, PROJECT);
       aFarDateIsRejectedBeforeTheStop(server);
+      whatOnlySwarmRejectsIsFoundByTheDryRun(server);
+      aForgottenFileAndAnUnclearJobAreNamed(server);
       aResumedAdoptionRejectsAStaleCopy(server);
       neitherARestoreNorARedeploymentRunsTheJob(server);
     } finally {
@@ -70,6 +72,32 @@ final class AdoptionHazardsIT {
         .isEqualTo("true");
   }
 
+  private static void whatOnlySwarmRejectsIsFoundByTheDryRun(OneServer server) {
+    String edited =
+        """
+        sed -i '0,/^    deploy:$/s//&\\n      placement: {constraints: [nonsense]}/' shop/shop.stack.yml
+        ! trivet swarm adopt shop --dry-run
+        rm shop/shop.stack.yml
+        """;
+    assertThat(shell(server, edited)).contains("Docker rejected", "constraint");
+    assertThat(shell(server, "docker stack ls; docker network ls; ls -a shop"))
+        .doesNotContain("trial");
+  }
+
+  private static void aForgottenFileAndAnUnclearJobAreNamed(OneServer server) {
+    shell(
+        server,
+        """
+        mkdir tool && cd tool
+        echo 'services: {run: {image: box, command: [sleep, "0"], tmpfs: /cache}}' >compose.yaml
+        echo 'services: {run: {ports: ["8081:80"]}}' >production.yaml
+        docker-compose -f compose.yaml -f production.yaml up
+        """);
+    assertThat(shell(server, "! trivet swarm adopt tool --dry-run")).contains("is run a job");
+    assertThat(shell(server, "! trivet swarm adopt tool --dry-run --job run"))
+        .contains("it counts as a job", "also made from production.yaml");
+  }
+
   private static void aResumedAdoptionRejectsAStaleCopy(OneServer server) {
     String interrupted =
         """
@@ -82,7 +110,7 @@ final class AdoptionHazardsIT {
         cat first.log
         """;
     assertThat(shell(server, interrupted))
-        .contains("shop_db_1 was killed", "docker update --restart on-failure:3 shop_app_1")
+        .contains("shop_db_1 was killed", "adopt --undo")
         .doesNotContain("shop_app_1 was killed", "spares");
     assertThat(shell(server, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' shop_app_1"))
         .isEqualTo("no");

@@ -85,11 +85,11 @@ final class AdoptionIT {
             server.shell(
                 """
                 trivet swarm adopt blog --yes >first.log 2>&1 &
-                until grep -q 'copy .* to blog-db-cache' first.log; do kill -0 $! || { cat first.log; exit 1; }; sleep 0.02; done
+                until grep -q 'blog-data equals' first.log; do kill -0 $! || { cat first.log; exit 1; }; sleep 0.02; done
                 kill -KILL $!
                 cat first.log
                 """))
-        .contains("blog-data equals", "docker start blog_db_1", "does not support it: depends_on")
+        .contains("blog-data equals", "adopt --undo", "does not support it: depends_on")
         .doesNotContain("deploy the stack");
     String fingerprint =
         FINGERPRINT
@@ -100,9 +100,7 @@ final class AdoptionIT {
     // With Debian's Docker client and Compose 1.
     String output = server.shell("PATH=/usr/bin:$PATH trivet swarm adopt blog --yes");
 
-    assertThat(output)
-        .contains("move the earlier copy to the trash", "The stack blog runs")
-        .doesNotContain("hunter");
+    assertThat(output).contains("Downtime", "The stack blog runs").doesNotContain("hunter");
     assertThat(server.shell("cat blog/blog.stack.yml")).doesNotContain("hunter");
     assertThat(
             in(
@@ -129,7 +127,12 @@ final class AdoptionIT {
 
     assertThat(server.shell("docker exec blog_db_1 cat /var/lib/db/table"))
         .isEqualTo("first\nsecond");
-    assertThat(server.shell("! trivet swarm adopt blog --yes"))
+    assertThat(server.shell("docker volume ls; docker stack ls"))
+        .doesNotContain("blog-data", "\nblog ");
+    assertThat(server.shell("trivet volume ls --trash")).contains("blog-data");
+    assertThat(server.shell("docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' blog_db_1"))
+        .isEqualTo("always");
+    assertThat(server.shell("trivet volume create blog-data; ! trivet swarm adopt blog --yes"))
         .contains("the volume blog-data exists already");
     assertThat(server.shell("docker ps -qf label=com.docker.compose.project=blog | wc -l"))
         .isEqualTo("3");
@@ -175,6 +178,13 @@ final class AdoptionIT {
         .contains("undo an earlier drill", "has no other server");
 
     assertThat(server.shell(state)).isEqualTo(before);
+
+    server.shell(
+        "IMAGE=localhost:65536/wiki:1 trivet swarm adopt --undo --from-stack wiki wiki.yml --yes");
+    assertThat(
+            server.shell("docker service inspect -f '{{json .Spec}}' wiki_app; trivet volume ls"))
+        .contains("wiki_data")
+        .doesNotContain("wiki-data");
   }
 
   /** With spares, the task of any slot may be the one that runs. */

@@ -63,7 +63,7 @@ final class SparesIT {
         System.getProperty("user.name").equals("root") && Files.exists(Path.of("/dev/fuse")),
         "needs root and FUSE");
     ForeignProgram.DOCKERD.require();
-    server = new OneServer(directory, 65);
+    server = new OneServer(directory, 63);
     server.start();
     var _ =
         shell(

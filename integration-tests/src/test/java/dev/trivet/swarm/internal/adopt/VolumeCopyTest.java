@@ -2,18 +2,17 @@ package dev.trivet.swarm.internal.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeExport;
-import dev.trivet.archive.VolumeImport;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.log.Sharing;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.compose.Program;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -21,6 +20,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,6 +42,31 @@ final class VolumeCopyTest {
       touch "$(printf 'odd \\377\\nname')"
       """;
 
+  /** Each is followed by a pass. They change one file each, or a few together. */
+  private static final List<String> CHANGES =
+      List.of(
+          "head -c 9M /dev/urandom >large",
+          "echo two >dir/file; touch -d @1000000000.5 dir/file",
+          "truncate -s 5000001 large",
+          "truncate -s 20M large; echo end >>large",
+          "fallocate -p -o 8192 -l 1M large",
+          "head -c 9M /dev/urandom | dd of=large conv=notrunc status=none",
+          "mv large swapped; mv sparse large; mv swapped sparse",
+          "mv dir moved",
+          "rm hard; echo own >hard",
+          "ln -f hard moved/file; ln hard empty/third",
+          "cp -p --remove-destination empty/third hard; echo more >>hard",
+          "rm -r moved; echo file >moved; rm link; mkdir -p link/deep; touch link/deep/x",
+          "mv link other; mv empty link; mv other empty",
+          "rm -r empty pipe; ln -s hard pipe; chmod 600 hard; chmod 711 link",
+          "truncate -s 0 large sparse");
+
+  /**
+   * A clock at which no change is recent, so that a pass reads only what it knows to have changed.
+   */
+  private static final InstantSource LATER =
+      InstantSource.offset(InstantSource.system(), Duration.ofDays(1));
+
   @Test
   void aCopyEqualsItsDirectoryUntilThatChanges(@TempDir Path directory) throws IOException {
     Path source = Files.createDirectory(directory.resolve("source"));
@@ -57,7 +82,10 @@ final class VolumeCopyTest {
           new VolumeCopy(
               client, new Tar(), new Steps(System.out::println, Duration.ofMinutes(1), false));
 
-      copy.copy(source, "copy");
+      var _ = client.volumes().create("copy", 0, false);
+      try (Archives.Mirror mirror = new Tar().mirror(client, "copy", source)) {
+        var _ = copy.copy(mirror, source, true);
+      }
 
       assertThat(copy.compare(source, "copy")).isEmpty();
       for (String change :
@@ -77,7 +105,79 @@ final class VolumeCopyTest {
   }
 
   @Test
-  void aStaleCopyGoesToTheTrashUnlessTheStackMayHaveWrittenToIt(@TempDir Path directory)
+  void eachPassSendsOnlyTheBlocksThatHaveChanged(@TempDir Path directory) throws IOException {
+    Path source = Files.createDirectory(directory.resolve("source"));
+    shell(source, FILES);
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect()) {
+      VolumeCopy copy =
+          new VolumeCopy(client, new Tar(), new Steps(_ -> {}, Duration.ofMinutes(1), false));
+      var _ = client.volumes().create("copy", 0, false);
+      try (Archives.Mirror mirror = new Tar().mirror(client, "copy", source)) {
+        for (String change : CHANGES) {
+          // The change time has the resolution of the kernel's tick.
+          shell(source, "sleep 0.02; " + change);
+          var _ = mirror.copy(true);
+          assertThat(copy.compare(source, "copy")).as(change).isEmpty();
+        }
+        shell(source, "head -c 9M /dev/urandom >large; sleep 0.02");
+        assertThat(mirror.copy(false)).isEqualTo(9 << 20);
+
+        shell(
+            source,
+            "for at in 1 5000000; do printf 1234567890 | dd of=large bs=1 seek=$at conv=notrunc status=none; done");
+        assertThat(mirror.copy(false)).isEqualTo(8192);
+        shell(source, "mv large large.1; : >large");
+        assertThat(mirror.copy(true)).isZero();
+      }
+      shell(source, "echo more >>large.1; rm hard");
+      try (Archives.Mirror resumed = new Tar().mirror(client, "copy", source)) {
+        assertThat(resumed.copy(true)).isEqualTo(5);
+      }
+      assertThat(copy.compare(source, "copy")).isEmpty();
+    }
+  }
+
+  @Test
+  void aDirectoryIsCopiedWhileItChangesButNotInTheLastPass(@TempDir Path directory)
+      throws IOException {
+    Path source = Files.createDirectory(directory.resolve("source"));
+    String churn =
+        "while [ ! -e ../stop ]; do mkdir -p d/e; head -c 300000 /dev/urandom >d/e/f; ln d/e/f d/g; echo >>log; rm -rf old; mv d old; done";
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect();
+        Program writer = Program.start(List.of("sh", "-c", churn), source, Map.of())) {
+      var _ = client.volumes().create("copy", 0, false);
+      try (DirectoryMirror mirror =
+          new DirectoryMirror(client, "copy", source, InstantSource.system())) {
+        for (int pass = 0; pass < 10; pass++) {
+          var _ = mirror.copy(false);
+        }
+        await()
+            .untilAsserted(
+                () ->
+                    assertThatThrownBy(() -> mirror.copy(true))
+                        .hasMessageContaining("stop whatever writes"));
+
+        Files.createFile(directory.resolve("stop"));
+        var _ = writer.awaitExit();
+        var _ = mirror.copy(true);
+      }
+      assertThat(
+              new VolumeCopy(client, new Tar(), new Steps(_ -> {}, Duration.ofMinutes(1), false))
+                  .compare(source, "copy"))
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void aStaleCopyIsUpdatedUnlessTheStackMayHaveWrittenToIt(@TempDir Path directory)
       throws IOException {
     Path source = Files.createDirectory(directory.resolve("source"));
     Plan.Volume volume = new Plan.Volume("data", source, true, false, Set.of("app"));
@@ -85,24 +185,24 @@ final class VolumeCopyTest {
         TrivetClient client =
             TrivetClient.builder(List.of(cluster.endpoint()))
                 .deadline(Duration.ofSeconds(30))
-                .connect()) {
+                .connect();
+        NewVolumes volumes =
+            new NewVolumes(
+                client, new Tar(), new Steps(System.out::println, Duration.ofMinutes(1), false))) {
       client.access().addUser("volumes", "password");
-      NewVolumes volumes =
-          new NewVolumes(
-              client, new Tar(), new Steps(System.out::println, Duration.ofMinutes(1), false));
-      volumes.fill(volume, false, "volumes");
-      VolumeRecord first = client.volumes().get("data");
-      assertThat(first.getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
-      volumes.fill(volume, true, "volumes");
+      volumes.copy(volume);
+      volumes.finish(volume, "volumes");
+      assertThat(client.volumes().get("data").getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
+      volumes.requireUnused(volume);
 
       shell(source, "echo new >file");
 
-      assertThatThrownBy(() -> volumes.fill(volume, true, "volumes"))
+      assertThatThrownBy(() -> volumes.requireUnused(volume))
           .hasMessageContaining("may have written");
-      assertThat(client.volumes().get("data").getId()).isEqualTo(first.getId());
-      volumes.fill(volume, false, "volumes");
-      assertThat(client.volumes().get("data").getUsedBytes()).isPositive();
-      assertThat(client.volumes().trash()).map(VolumeRecord::getId).containsExactly(first.getId());
+      volumes.copy(volume);
+      volumes.finish(volume, "volumes");
+      volumes.requireUnused(volume);
+      assertThat(client.volumes().get("data").getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
     }
   }
 
@@ -137,9 +237,24 @@ final class VolumeCopyTest {
 
   private static final class Tar implements Archives {
     @Override
-    public void importVolume(TrivetClient client, String volume, InputStream tar)
-        throws IOException {
-      var _ = VolumeImport.read(client, volume, tar, System.out::println);
+    public Mirror mirror(TrivetClient client, String volume, Path directory) {
+      DirectoryMirror mirror = new DirectoryMirror(client, volume, directory, LATER);
+      return new Mirror() {
+        @Override
+        public long copy(boolean isLast) throws IOException {
+          return mirror.copy(isLast);
+        }
+
+        @Override
+        public long readBytes() {
+          return mirror.readBytes();
+        }
+
+        @Override
+        public void close() {
+          mirror.close();
+        }
+      };
     }
 
     @Override

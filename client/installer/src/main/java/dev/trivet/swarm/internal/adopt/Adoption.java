@@ -1,6 +1,7 @@
 package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
@@ -16,6 +17,7 @@ import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.Users;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,13 +37,17 @@ public final class Adoption {
    *
    * @param stack empty for the project's name
    * @param stackFile null for STACK.stack.yml in the project's directory
+   * @param jobs the services that the user calls jobs
+   * @param notJobs those that the user says are none
    */
   public record Request(
       ComposeProject.Source source,
       String stack,
       @Nullable Path stackFile,
       List<String> keptLocal,
-      boolean wantsSpares) {}
+      boolean wantsSpares,
+      List<String> jobs,
+      List<String> notJobs) {}
 
   /** The adopted stack, and the commands that undo the adoption. */
   public record Result(String stack, Path stackFile, String deployCommand, List<String> wayBack) {}
@@ -55,6 +60,9 @@ public final class Adoption {
     void confirm(String question);
   }
 
+  /** What swarm needs to start a stack's containers. */
+  private static final int RESTART_SECONDS = 5;
+
   private final SwarmSession session;
   private final Steps progress;
   private final Daemon daemon;
@@ -64,6 +72,7 @@ public final class Adoption {
   private final StackFile file;
   private final String stack;
   private final OldContainers old;
+  private final WayBack wayBack;
   private final String nodeId;
 
   private Adoption(
@@ -81,11 +90,23 @@ public final class Adoption {
                 request.stackFile(), project.directory().resolve(stack + ".stack.yml")),
             stack);
     this.old = new OldContainers(session, project);
+    this.wayBack = new WayBack(session, project, request.source(), file);
     this.nodeId = session.managerId();
   }
 
-  /** A dry run ends once the stack file is written. */
+  /** A dry run ends once the stack file is written and swarm has accepted it. */
   public static Result run(SwarmSession session, Request request, Archives archives, User user) {
+    Adoption adoption = prepare(session, request);
+    return RunLock.hold(adoption.stack, () -> adoption.run(archives, user));
+  }
+
+  /** Goes back to the old containers and data, from a finished or an unfinished adoption. */
+  public static Result undo(SwarmSession session, Request request, Archives archives, User user) {
+    Adoption adoption = prepare(session, request);
+    return RunLock.hold(adoption.stack, () -> adoption.undo(archives, user));
+  }
+
+  private static Adoption prepare(SwarmSession session, Request request) {
     if (!(session.options().manager() instanceof DaemonAddress.Unix)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the command reads the data from the disk, so run it on the server that has it, not through ssh://");
@@ -99,9 +120,7 @@ public final class Adoption {
     ComposeProject project = ComposeProject.resolve(source, environmentOf(session));
     Adoption adoption = new Adoption(session, request, deployment, project);
     adoption.checkName();
-    return session.progress().isDryRun()
-        ? adoption.run(archives, user)
-        : RunLock.hold(adoption.stack, () -> adoption.run(archives, user));
+    return adoption;
   }
 
   private static Map<String, String> environmentOf(SwarmSession session) {
@@ -112,11 +131,7 @@ public final class Adoption {
     Optional<Checkpoint> earlier = readCheckpoint();
     List<Container> containers = old.find();
     Result result =
-        new Result(
-            stack,
-            file.path(),
-            file.deployCommand(),
-            old.wayBack(stack, request.source().files(), containers));
+        new Result(stack, file.path(), file.deployCommand(), List.of(wayBack.command()));
     if (earlier.isPresent() && isDeployed(earlier.get())) {
       if (!project.isStack()) {
         requireCurrentCopy(earlier.get(), containers);
@@ -124,11 +139,7 @@ public final class Adoption {
             containers.stream()
                 .filter(Container::isRunning)
                 .map(
-                    each ->
-                        each.name()
-                            + " runs beside the stack; stop it, or run 'docker stack rm "
-                            + stack
-                            + "'")
+                    each -> each.name() + " runs beside the stack; stop it, or go back with --undo")
                 .toList());
       }
       user.show("The data is copied. Only the deployment of " + stack + " is unfinished.");
@@ -138,41 +149,117 @@ public final class Adoption {
       return result;
     }
     requireStack(earlier.isPresent());
-    Set<String> jobs = earlier.map(Checkpoint::jobs).orElseGet(() -> Jobs.endedAmong(containers));
+    Set<String> jobs = findJobs(earlier, containers);
     Plan plan =
         Planner.plan(
             project,
             inventory(containers, jobs),
             new Planner.Choices(stack, file.path(), request.keptLocal(), request.wantsSpares()));
     List<Container> stopped = old.toStop(plan, containers);
-    present(plan, stopped, user);
-    try (ClusterConnection cluster =
-        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment))) {
+    present(plan, containers, stopped, user);
+    try (ClusterConnection cluster = connect();
+        NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
       String owner = cluster.logIn() ? driverUser() : "";
-      NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress);
       Checkpoint checkpoint = claimVolumes(plan, earlier, jobs, volumes);
       volumes.requireRoom(plan.volumes(), cluster.client().cluster().status().getSpace());
+      String tried = tryInSwarm(earlier);
       if (!progress.isDryRun()) {
         user.confirm(
-            "Stop %s, copy its data and deploy the stack %s?".formatted(project.name(), stack));
-        file.check(environmentOf(session)); // The user may have edited it meanwhile.
+            "Copy the data of %s, stop it and deploy the stack %s?"
+                .formatted(project.name(), stack));
+        if (!file.read().toString().equals(tried)) {
+          var _ = tryInSwarm(earlier); // The user has edited it meanwhile.
+        }
         Images.copy(session, deployment.usableServers(), plan.localImages());
         Images.pull(session, deployment.usableServers(), plan.registryImages());
-        withWayBack(
-            result,
-            user,
-            () -> {
-              checkpoint.write(daemon, stack);
-              old.stop(old.toStop(plan, old.find()));
-              plan.volumes()
-                  .forEach(volume -> volumes.fill(volume, checkpoint.mayBeInUse(), owner));
-              failOn(old.otherWriters(plan, List.of()));
-              checkpoint.inUse(old.find()).write(daemon, stack);
-              deploy();
-            });
+        withWayBack(result, user, () -> move(plan, checkpoint, volumes, owner));
       }
     }
     return result;
+  }
+
+  private ClusterConnection connect() {
+    return new ClusterConnection(
+        session, deployment.hosts(), Credentials.read(session, deployment));
+  }
+
+  /** Returns the document that swarm has accepted. */
+  private String tryInSwarm(Optional<Checkpoint> earlier) {
+    String document = file.read().toString();
+    progress.say("let the swarm check the stack");
+    Trial.run(
+        session,
+        file,
+        project.isStack() || earlier.filter(Checkpoint::mayBeInUse).isPresent(),
+        environmentOf(session));
+    return document;
+  }
+
+  private void move(Plan plan, Checkpoint checkpoint, NewVolumes volumes, String owner) {
+    if (checkpoint.mayBeInUse()) {
+      plan.volumes().forEach(volumes::requireUnused);
+    }
+    // The volumes now hold nothing of the stack's.
+    new Checkpoint(checkpoint.origin(), checkpoint.volumes(), checkpoint.jobs(), false, Set.of())
+        .write(daemon, stack);
+    plan.volumes().forEach(volumes::copy);
+    // This pass takes what has changed during the long first one.
+    plan.volumes().forEach(volumes::copy);
+    old.stop(old.toStop(plan, old.find()));
+    List<Container> stopped = old.find();
+    plan.volumes().forEach(volume -> volumes.finish(volume, owner));
+    failOn(old.otherWriters(plan, List.of()));
+    Checkpoint copied = checkpoint.inUse(stopped);
+    failOn(
+        old.find().stream()
+            .filter(each -> !project.isStack() && copied.hasRunSinceTheCopy(each))
+            .map(each -> each.name() + " was started during the copy; run the command again")
+            .toList());
+    copied.write(daemon, stack);
+    deploy();
+  }
+
+  private Result undo(Archives archives, User user) {
+    Checkpoint checkpoint = readCheckpoint().orElseGet(() -> wayBack.ofFinished(origin()));
+    var _ = wayBack.requireOldContainers(old);
+    if (!progress.isDryRun()) {
+      user.confirm(
+          "Go back to the old data of %s%s?"
+              .formatted(
+                  project.name(),
+                  checkpoint.mayBeInUse() ? ", without what the stack has written" : ""));
+      try (ClusterConnection cluster = connect();
+          NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
+        var _ = cluster.logIn();
+        wayBack.run(checkpoint, old, volumes, environmentOf(session));
+      }
+    }
+    return new Result(stack, file.path(), file.deployCommand(), List.of());
+  }
+
+  /** Once the containers are stopped, only the checkpoint tells. */
+  private Set<String> findJobs(Optional<Checkpoint> earlier, List<Container> containers) {
+    List<String> named =
+        Stream.concat(request.jobs().stream(), request.notJobs().stream()).toList();
+    failOn(
+        named.stream()
+            .filter(name -> !project.services().containsKey(name))
+            .map(name -> "it has no service " + name)
+            .toList());
+    Set<String> jobs =
+        new HashSet<>(earlier.map(Checkpoint::jobs).orElseGet(() -> Jobs.endedAmong(containers)));
+    jobs.addAll(request.jobs());
+    jobs.removeAll(request.notJobs());
+    if (earlier.isEmpty()) {
+      Set<String> known = Stream.concat(jobs.stream(), named.stream()).collect(Collectors.toSet());
+      failOn(
+          Jobs.unclearAmong(project, containers, known).stream()
+              .map(
+                  "is %1$s a job, which runs to an end? It does not run, and has no restart policy; add --job %1$s or --not-job %1$s"
+                      ::formatted)
+              .toList());
+    }
+    return jobs;
   }
 
   private void requireCurrentCopy(Checkpoint checkpoint, List<Container> containers) {
@@ -182,13 +269,9 @@ public final class Adoption {
       throw ErrorCode.CHECK_FAILED.exception(
           """
           %s has run since the copy, so the old data and the stack's may each have writes that the other lacks. Choose one:
-            to copy the old data again, run 'docker stack rm %s' and 'trivet volume rm' for %s, and then this command
+            to keep the old data, run this command with --undo, and then without
             to keep the stack's data, stop the old containers and run 'docker config rm %s'"""
-              .formatted(
-                  String.join(", ", names),
-                  stack,
-                  String.join(", ", new TreeSet<>(checkpoint.volumes())),
-                  Checkpoint.nameOf(stack)));
+              .formatted(String.join(", ", names), Checkpoint.nameOf(stack)));
     }
   }
 
@@ -272,7 +355,7 @@ public final class Adoption {
   }
 
   /** Shows the plan, writes its files, and fails unless it can be carried out. */
-  private void present(Plan plan, List<Container> stopped, User user) {
+  private void present(Plan plan, List<Container> containers, List<Container> stopped, User user) {
     Consumer<String> show = user::show;
     section(show, "Mounts", plan.mounts());
     section(
@@ -289,10 +372,13 @@ public final class Adoption {
         List.of(
             file.path().toString(), file.variables() + ", with the values from the environment"));
     file.check(environmentOf(session));
-    if (!plan.mismatches().isEmpty()) {
+    List<String> mismatches = new ArrayList<>(plan.mismatches());
+    OldContainers.missingFiles(containers, request.source().filesOrDefaults())
+        .forEach(missing -> mismatches.add("its containers were also made from " + missing));
+    if (!mismatches.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
           "this server differs from the files. Give the name, files and variables that %s was started with, or start it again from these:\n  %s"
-              .formatted(project.name(), String.join("\n  ", plan.mismatches())));
+              .formatted(project.name(), String.join("\n  ", mismatches)));
     }
     failOn(old.otherWriters(plan, stopped));
     failOn(
@@ -302,13 +388,21 @@ public final class Adoption {
                 server -> !server.hasVolumeDriver(Deployment.DRIVER) && server.id().equals(nodeId))
             .map(server -> server.hostname() + " has no volume driver; see 'trivet swarm status'")
             .toList());
-    VolumeCopy.requireTar();
+    VolumeCopy.requirePrograms();
+    List<String> data = new ArrayList<>();
+    double seconds = RESTART_SECONDS;
+    for (Plan.Volume volume : plan.volumes()) {
+      VolumeCopy.Size size = VolumeCopy.measure(NewVolumes.sourceOf(volume));
+      data.add(volume.name() + ": " + size);
+      seconds += size.lastPassSeconds();
+    }
+    section(show, "Data to copy while the containers run", data);
     section(
         show,
-        "Data to copy while the containers are stopped",
-        plan.volumes().stream()
-            .map(volume -> volume.name() + ": " + VolumeCopy.measure(NewVolumes.sourceOf(volume)))
-            .toList());
+        "Downtime",
+        List.of(
+            "about %d s, and the time that the programs need to stop and start"
+                .formatted(Math.round(seconds))));
   }
 
   private static void section(Consumer<String> show, String title, List<String> lines) {
@@ -361,7 +455,15 @@ public final class Adoption {
         user::show,
         "If the command is interrupted, run it again. To go back to the old data instead",
         result.wayBack());
-    steps.run();
+    try {
+      steps.run();
+    } catch (TrivetException e) {
+      section(
+          user::show,
+          "It failed. Fix the cause and run it again, or to go back to the old data",
+          result.wayBack());
+      throw e;
+    }
   }
 
   private void deploy() {

@@ -22,6 +22,26 @@ public final class Jobs {
   }
 
   /**
+   * The services of a project that may be jobs or not: nothing restarts them, and they have no
+   * running container to show it.
+   *
+   * @param known those that count as jobs, or that the user has said are none
+   */
+  static List<String> unclearAmong(
+      ComposeProject project, List<Container> containers, Set<String> known) {
+    return project.services().keySet().stream()
+        .filter(service -> !project.isStack() && !containers.isEmpty() && !known.contains(service))
+        .filter(
+            service ->
+                !isJob(project, Set.of(), service) && isJob(project, Set.of(service), service))
+        .filter(
+            service ->
+                containers.stream()
+                    .noneMatch(each -> each.service().equals(service) && each.isRunning()))
+        .toList();
+  }
+
+  /**
    * Whether another service waits for the end of this one, or it has ended and is not restarted.
    *
    * @param ended as from {@link #endedAmong}

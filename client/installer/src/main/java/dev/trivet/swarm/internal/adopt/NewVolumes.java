@@ -9,18 +9,24 @@ import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.swarm.internal.Steps;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
-/** Creates and fills the volumes of a plan. */
-final class NewVolumes {
+/**
+ * Creates and fills the volumes of a plan. It holds them until they are finished, or it is closed.
+ */
+final class NewVolumes implements AutoCloseable {
   private final TrivetClient client;
+  private final Archives archives;
   private final VolumeCopy copy;
   private final Steps progress;
+  private final Map<String, Archives.Mirror> mirrors = new HashMap<>();
 
   NewVolumes(TrivetClient client, Archives archives, Steps progress) {
     this.client = client;
+    this.archives = archives;
     this.copy = new VolumeCopy(client, archives, progress);
     this.progress = progress;
   }
@@ -59,27 +65,58 @@ final class NewVolumes {
   }
 
   /**
-   * Makes the volume equal its source. An earlier copy is kept if it still does.
-   *
-   * @param mayBeInUse see {@link Checkpoint}
-   * @param owner the driver's user; empty without authentication
+   * Fails if an earlier copy differs from its source, and so may be the only one with some writes.
    */
-  void fill(Plan.Volume volume, boolean mayBeInUse, String owner) {
-    String name = volume.name();
-    Path source = sourceOf(volume);
-    if (exists(name)) {
-      copy.compare(source, name).ifPresent(difference -> discard(name, difference, mayBeInUse));
+  void requireUnused(Plan.Volume volume) {
+    if (exists(volume.name())) {
+      copy.compare(sourceOf(volume), volume.name())
+          .ifPresent(
+              difference -> {
+                throw ErrorCode.CHECK_FAILED.exception(
+                    "the stack may have written to %1$s, which differs from the old data (%2$s); to copy that again, run 'trivet volume rm %1$s'"
+                        .formatted(volume.name(), difference));
+              });
     }
+  }
+
+  /** Copies a source that may be in use. Of an earlier copy, it changes only what differs. */
+  void copy(Plan.Volume volume) {
+    String name = volume.name();
+    if (mirrors.containsKey(name)) {
+      progress.say(
+          "sent %s of changes to %s".formatted(VolumeCopy.mebibytes(pass(volume, false)), name));
+      return;
+    }
+    progress.say(
+        "copy %s (%s) to %s"
+            .formatted(sourceOf(volume), VolumeCopy.measure(sourceOf(volume)), name));
     if (!exists(name)) {
       var _ = client.volumes().create(CreateVolumeRequest.newBuilder().setName(name).build());
-      copyOrPurge(source, name);
-      Optional<String> difference = copy.compare(source, name);
-      if (difference.isPresent()) {
-        throw ErrorCode.CHECK_FAILED.exception(
-            "the copy differs from %s (%s); stop whatever writes there, and run the command again"
-                .formatted(source, difference.get()));
-      }
     }
+    // The session of an interrupted copy holds the volume until it expires.
+    progress.await(
+        "the interrupted copy has released " + name,
+        () ->
+            whileInUse(
+                () -> {
+                  var _ =
+                      client
+                          .volumes()
+                          .update(UpdateVolume.newBuilder().setName(name).setShared(false).build());
+                  mirrors.put(name, archives.mirror(client, name, sourceOf(volume)));
+                }));
+    var _ = pass(volume, false);
+  }
+
+  /**
+   * Makes the volume equal its source, which is at rest, and gives it its settings.
+   *
+   * @param owner the driver's user; empty without authentication
+   */
+  void finish(Plan.Volume volume, String owner) {
+    String name = volume.name();
+    long sent = pass(volume, true);
+    release(name);
     UpdateVolume.Builder settings =
         UpdateVolume.newBuilder().setName(name).setShared(volume.isShared());
     if (volume.isShared()) {
@@ -92,44 +129,72 @@ final class NewVolumes {
       settings.setOwner(owner);
     }
     var _ = client.volumes().update(settings.build());
-    progress.say(name + " equals " + source);
+    progress.say(
+        "%s equals %s, after %s of last changes"
+            .formatted(name, sourceOf(volume), VolumeCopy.mebibytes(sent)));
   }
 
-  /** A partial copy may have filled the disks, where it would stop every other application. */
-  private void copyOrPurge(Path source, String name) {
+  /** A copy that has filled the disks would stop every other application, so it is removed. */
+  private long pass(Plan.Volume volume, boolean isLast) {
     try {
-      copy.copy(source, name);
+      return copy.copy(
+          Objects.requireNonNull(mirrors.get(volume.name())), sourceOf(volume), isLast);
     } catch (TrivetException e) {
-      try {
-        var _ = client.volumes().delete(name, /* purge= */ true);
-      } catch (TrivetException failure) {
-        progress.say(
-            "failed to remove the partial copy (%s); run 'trivet volume rm --purge %s'"
-                .formatted(failure.getMessage(), name));
+      if (e.code() == ErrorCode.NO_SPACE) {
+        purgePartial(volume.name());
       }
       throw e;
     }
   }
 
-  private void discard(String name, String difference, boolean mayBeInUse) {
-    if (mayBeInUse) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "the stack may have written to %1$s, which differs from the old data (%2$s); to copy that again, run 'trivet volume rm %1$s'"
-              .formatted(name, difference));
+  private void purgePartial(String name) {
+    try {
+      release(name);
+      remove(name, /* purges= */ true);
+    } catch (TrivetException failure) {
+      progress.say(
+          "failed to remove the partial copy (%s); run 'trivet volume rm --purge %s'"
+              .formatted(failure.getMessage(), name));
     }
-    progress.say("move the earlier copy to the trash: " + difference);
-    progress.await("the interrupted copy has released " + name, () -> tryToRemove(name));
   }
 
-  private List<String> tryToRemove(String volume) {
+  /** Waits until nothing uses the volume. One that does not exist is ignored. */
+  void remove(String name, boolean purges) {
+    if (exists(name)) {
+      progress.change(
+          purges ? "remove the volume " + name : "move the volume " + name + " to the trash",
+          () ->
+              progress.await(
+                  name + " is free",
+                  () ->
+                      whileInUse(
+                          () -> {
+                            var _ = client.volumes().delete(name, purges);
+                          })));
+    }
+  }
+
+  private static List<String> whileInUse(Runnable attempt) {
     try {
-      client.volumes().delete(volume);
+      attempt.run();
       return List.of();
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.VOLUME_IN_USE) {
         throw e;
       }
-      return List.of("its lease has not expired");
+      return List.of(String.valueOf(e.getMessage()));
     }
+  }
+
+  private void release(String name) {
+    Archives.Mirror mirror = mirrors.remove(name);
+    if (mirror != null) {
+      mirror.close();
+    }
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(mirrors.keySet()).forEach(this::release);
   }
 }

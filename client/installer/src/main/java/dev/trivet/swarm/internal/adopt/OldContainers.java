@@ -18,10 +18,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds and stops the containers of a project or stack on this server.
@@ -265,40 +266,45 @@ final class OldContainers {
         .forEach(holder -> daemon.delete("/containers/" + holder.id()));
   }
 
-  /** The commands that start the old containers on the old data. */
-  List<String> wayBack(String stack, List<Path> files, List<Container> containers) {
-    if (project.isStack()) {
-      String options =
-          files.stream().map(file -> "-c " + Names.quote(file)).collect(Collectors.joining(" "));
-      return List.of("docker stack deploy %s %s".formatted(options, stack));
+  /**
+   * Starts stopped containers of a project, databases first, with the restart policies of its
+   * files.
+   */
+  void start(List<Container> containers, Set<String> jobs) {
+    for (Container container :
+        containers.stream().sorted(Comparator.comparing(this::isDatabase).reversed()).toList()) {
+      String path = "/containers/" + container.id();
+      String[] policy =
+          project.model().text("services", container.service(), "restart").split(":", 2);
+      if (POLICIES_WHILE_STOPPED.containsKey(policy[0])) {
+        long retries = policy.length == 2 ? Long.parseLong(policy[1].strip()) : 0;
+        daemon.post(
+            path + "/update",
+            Json.of(
+                Map.of("RestartPolicy", Map.of("Name", policy[0], "MaximumRetryCount", retries))));
+      }
+      if (!container.isRunning() && !jobs.contains(container.service())) {
+        session
+            .progress()
+            .change(
+                "start " + container.name(), () -> daemon.require("POST", path + "/start", null));
+      }
     }
-    List<String> commands = new ArrayList<>(List.of("docker stack rm " + stack));
-    List<Container> own =
-        containers.stream().filter(each -> project.services().containsKey(each.service())).toList();
-    if (own.isEmpty()) {
-      commands.add("docker compose up -d    # in " + project.directory());
-      return commands;
-    }
-    commands.add(
-        "while docker ps -qf label=%s=%s | grep -q .; do sleep 1; done"
-            .formatted(STACK_LABEL, stack));
-    commands.add("docker start " + namesOf(own));
-    own.stream()
-        .collect(
-            Collectors.groupingBy(
-                each -> project.model().text("services", each.service(), "restart"),
-                TreeMap::new,
-                Collectors.toList()))
-        .forEach(
-            (policy, group) -> {
-              if (policy.matches("always|on-failure(:\\d+)?")) {
-                commands.add("docker update --restart %s %s".formatted(policy, namesOf(group)));
-              }
-            });
-    return commands;
   }
 
-  private static String namesOf(List<Container> containers) {
-    return containers.stream().map(Container::name).collect(Collectors.joining(" "));
+  /** The files from which Compose has made the containers, but which are not among these. */
+  static List<String> missingFiles(List<Container> containers, List<Path> given) {
+    return containers.stream()
+        .flatMap(
+            container ->
+                Stream.of(
+                    container.inspected().label(PROJECT_LABEL + ".config_files").split(",", -1)))
+        .filter(
+            file ->
+                !file.matches("-?")
+                    && given.stream()
+                        .noneMatch(each -> each.endsWith(file.replaceFirst(".*/", ""))))
+        .distinct()
+        .toList();
   }
 }

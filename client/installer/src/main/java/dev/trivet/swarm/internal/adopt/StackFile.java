@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.hash.Hashing;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.internal.compose.ComposeProject;
 import dev.trivet.swarm.internal.compose.Program;
 import dev.trivet.swarm.internal.compose.YamlText;
@@ -16,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.yaml.snakeyaml.error.YAMLException;
 
 /**
  * The stack file, and beside it the script that sets its variables. The first line of each has a
@@ -124,12 +126,45 @@ public record StackFile(Path path, String stack) {
     run(deployCommand(), environment);
   }
 
+  /** The file as it is now, with the user's edits. */
+  Json read() {
+    try {
+      return YamlText.parseWithNumbers(Files.readString(path));
+    } catch (IOException | YAMLException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot read the stack file " + path + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Deploys another document as another stack, with this file's variables and directory. */
+  void deployVariant(Json document, String name, Map<String, String> environment) {
+    Path variant = path.resolveSibling("." + name + ".yml");
+    try {
+      try {
+        replace(variant, YamlText.format(document));
+        run(
+            ". %s && docker stack deploy --resolve-image never -c %s %s"
+                .formatted(Names.quote(variables()), Names.quote(variant), name),
+            environment);
+      } finally {
+        Files.deleteIfExists(variant);
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot write " + variant + ": " + e, e);
+    }
+  }
+
   private void run(String command, Map<String, String> environment) {
     Program.Result result =
         Program.run(List.of("sh", "-c", command), path.resolveSibling("."), environment);
     if (!result.isOk()) {
       throw ErrorCode.DOCKER_FAILED.exception(
-          "Docker rejected %s: %s".formatted(path, result.errors()));
+          "Docker rejected %s: %s"
+              .formatted(
+                  path,
+                  result
+                      .errors()
+                      .replaceAll("(?m)^(Since --detach|In a future release).*\n?", "")));
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.swarm.internal.adopt;
 
-import com.google.common.io.CountingInputStream;
 import com.google.common.io.CountingOutputStream;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -18,6 +17,8 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,16 +26,21 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Copies a directory into a volume, and compares the two. GNU tar reads the directory, because
- * Docker's own archives lack holes, extended attributes and ACLs.
+ * Measures a directory, copies it into a volume, and compares the two. GNU tar reads the directory,
+ * because Docker's own archives lack holes, extended attributes and ACLs.
  */
 final class VolumeCopy {
   private static final long REPORT_SECONDS = 5;
+
+  // For the estimate of the downtime, on a small server.
+  private static final Duration ACTIVE = Duration.ofHours(1);
+  private static final long ENTRIES_PER_SECOND = 10_000;
+  private static final long BYTES_PER_SECOND = 100 << 20;
 
   /** TAR_OPTIONS could exclude files, or even remove them. */
   private static final Map<String, String> VARIABLES = Map.of("TAR_OPTIONS", "", "LC_ALL", "C");
@@ -43,8 +49,17 @@ final class VolumeCopy {
   private final Archives archives;
   private final Steps progress;
 
-  /** Of a directory tree, with its root and without sockets. */
-  record Size(long entries, long bytes) {
+  /**
+   * Of a directory tree, with its root and without sockets.
+   *
+   * @param activeBytes of the files that have changed lately, and so probably will again
+   */
+  record Size(long entries, long bytes, long activeBytes) {
+    /** The last pass lists everything twice, and reads the files that have changed. */
+    double lastPassSeconds() {
+      return (double) entries / ENTRIES_PER_SECOND + (double) activeBytes / BYTES_PER_SECOND;
+    }
+
     @Override
     public String toString() {
       return "%d %s, %s".formatted(entries - 1, entries == 2 ? "file" : "files", mebibytes(bytes));
@@ -57,11 +72,14 @@ final class VolumeCopy {
     this.progress = progress;
   }
 
-  static void requireTar() {
-    if (!Program.run(List.of("tar", "--version"), Path.of("/"), VARIABLES)
-        .output()
-        .contains("GNU tar")) {
-      throw ErrorCode.CHECK_FAILED.exception("GNU tar is not installed, and must read the data");
+  static void requirePrograms() {
+    for (String program : List.of("tar", "find")) {
+      if (!Program.run(List.of(program, "--version"), Path.of("/"), VARIABLES)
+          .output()
+          .contains("GNU " + program)) {
+        throw ErrorCode.CHECK_FAILED.exception(
+            "GNU " + program + " is not installed, and must read the data");
+      }
     }
   }
 
@@ -75,7 +93,7 @@ final class VolumeCopy {
     try {
       Measurement measurement = new Measurement();
       Files.walkFileTree(directory.toRealPath(), measurement);
-      return new Size(measurement.entries, measurement.bytes);
+      return new Size(measurement.entries, measurement.bytes, measurement.activeBytes);
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception(
           "cannot read all of %s; run the command as root on its server: %s"
@@ -96,6 +114,8 @@ final class VolumeCopy {
   private static final class Measurement extends SimpleFileVisitor<Path> {
     long entries;
     long bytes;
+    long activeBytes;
+    private final Instant activeSince = Instant.now().minus(ACTIVE);
 
     @Override
     public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
@@ -111,6 +131,8 @@ final class VolumeCopy {
         }
         requireStorableTime(file, attributes.lastModifiedTime());
         bytes += attributes.size();
+        activeBytes +=
+            attributes.lastModifiedTime().toInstant().isAfter(activeSince) ? attributes.size() : 0;
       }
       entries += attributes.isOther() && isSocket(file) ? 0 : 1;
       return FileVisitResult.CONTINUE;
@@ -140,30 +162,11 @@ final class VolumeCopy {
     }
   }
 
-  /** Fills an empty volume. */
-  void copy(Path directory, String volume) {
-    Size size = measure(directory);
-    progress.say("copy %s (%s) to %s".formatted(directory, size, volume));
-    List<String> command =
-        List.of(
-            "tar",
-            "--create",
-            "--file=-",
-            "--format=posix",
-            "--numeric-owner",
-            "--sparse",
-            "--xattrs",
-            "--xattrs-exclude=security.selinux",
-            "--acls",
-            ".");
-    try (Program tar = Program.start(command, directory, VARIABLES)) {
-      CountingInputStream archive = new CountingInputStream(tar.output());
-      try (var _ = report("copied", archive::getCount, size)) {
-        archives.importVolume(client, volume, archive);
-      }
-      if (tar.awaitExit() != 0) {
-        throw new IOException(tar.errors());
-      }
+  /** Makes one pass, and returns the bytes that it has sent. */
+  long copy(Archives.Mirror mirror, Path directory, boolean isLast) {
+    try (var _ =
+        report(() -> "read %s of %s".formatted(mebibytes(mirror.readBytes()), directory))) {
+      return mirror.copy(isLast);
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception(
           "cannot copy %s: %s".formatted(directory, e.getMessage()), e);
@@ -185,7 +188,7 @@ final class VolumeCopy {
     try (Program tar = Program.start(command, directory, VARIABLES)) {
       long entries;
       try (CountingOutputStream archive = new CountingOutputStream(tar.input());
-          var _ = report("compared", archive::getCount, size)) {
+          var _ = report(() -> "compared " + mebibytes(archive.getCount()))) {
         entries = archives.exportVolume(client, volume, archive);
       }
       if (tar.awaitExit() != 0) {
@@ -202,23 +205,14 @@ final class VolumeCopy {
     }
   }
 
-  /** Reports until it is closed. The count is read without a lock, so it may lag. */
-  private ScheduledExecutorService report(String verb, LongSupplier bytes, Size size) {
+  /** Reports until it is closed. */
+  private ScheduledExecutorService report(Supplier<String> line) {
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("copy-progress").factory());
     var _ =
         timer.scheduleWithFixedDelay(
-            () ->
-                progress.say(
-                    "%s %s of %s"
-                        .formatted(
-                            verb,
-                            mebibytes(Math.min(bytes.getAsLong(), size.bytes())),
-                            mebibytes(size.bytes()))),
-            REPORT_SECONDS,
-            REPORT_SECONDS,
-            TimeUnit.SECONDS);
+            () -> progress.say(line.get()), REPORT_SECONDS, REPORT_SECONDS, TimeUnit.SECONDS);
     return timer;
   }
 

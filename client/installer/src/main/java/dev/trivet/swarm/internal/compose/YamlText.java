@@ -7,8 +7,10 @@ import com.google.gson.JsonPrimitive;
 import dev.trivet.swarm.docker.Json;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
@@ -43,13 +45,35 @@ public final class YamlText {
    * @throws YAMLException if it is malformed
    */
   public static Json parse(String text) {
+    return parse(text, YamlText::valueOf);
+  }
+
+  /**
+   * Like {@link #parse}, but also reads octal and decimal numbers, so that they are written as
+   * numbers again.
+   */
+  public static Json parseWithNumbers(String text) {
+    return parse(
+        text,
+        scalar -> {
+          String value = scalar.getValue();
+          if (scalar.isPlain() && value.matches("0o?[0-7]{1,18}")) {
+            return Long.parseLong(value.replace("o", ""), 8);
+          }
+          return scalar.isPlain() && value.matches("\\d*\\.\\d+")
+              ? new BigDecimal(value)
+              : valueOf(scalar);
+        });
+  }
+
+  private static Json parse(String text, Function<ScalarNode, @Nullable Object> scalars) {
     LoaderOptions options = new LoaderOptions();
     options.setMaxAliasesForCollections(MAX_ALIASES);
     options.setMergeOnCompose(true);
-    return read(new Yaml(options).compose(new StringReader(text)));
+    return read(new Yaml(options).compose(new StringReader(text)), scalars);
   }
 
-  private static Json read(@Nullable Node node) {
+  private static Json read(@Nullable Node node, Function<ScalarNode, @Nullable Object> scalars) {
     if (node != null && node.isTwoStepsConstruction()) {
       throw new YAMLException("a value contains itself");
     }
@@ -58,13 +82,14 @@ public final class YamlText {
         Json object = Json.object();
         for (NodeTuple field : mapping.getValue()) {
           if (field.getKeyNode() instanceof ScalarNode key) {
-            object.put(key.getValue(), read(field.getValueNode()));
+            object.put(key.getValue(), read(field.getValueNode(), scalars));
           }
         }
         yield object;
       }
-      case SequenceNode items -> Json.of(items.getValue().stream().map(YamlText::read).toList());
-      case ScalarNode scalar -> Json.of(valueOf(scalar));
+      case SequenceNode items ->
+          Json.of(items.getValue().stream().map(item -> read(item, scalars)).toList());
+      case ScalarNode scalar -> Json.of(scalars.apply(scalar));
       case null, default -> Json.of(null);
     };
   }
