@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,11 @@ final class AdoptionSweepIT {
   private enum Way {
     RESUME,
     UNDO,
-    START_OLD
+    START_OLD;
+
+    String letter() {
+      return name().substring(0, 1).toLowerCase(Locale.ROOT);
+    }
   }
 
   @Test
@@ -80,14 +85,14 @@ final class AdoptionSweepIT {
       String killedAt = "";
       for (int step = 1; !killedAt.contains("deploy the stack"); step++) {
         for (Way way : Way.values()) {
-          killedAt = run(server, "p" + step + way.ordinal() + "x", "kill_at " + step, way);
+          killedAt = run(server, "step" + step + way.letter(), "kill_at " + step, way);
         }
       }
       for (Way way : Way.values()) {
         // It prints nothing more until the services have run for some seconds.
         String whileWaiting =
             "trivet swarm adopt --yes $P >/dev/null 2>&1 & until [[ -n $(new) ]]; do kill -0 $!; sleep 0.2; done; kill -KILL $!";
-        var _ = run(server, "last" + way.ordinal(), whileWaiting, way);
+        var _ = run(server, "last" + way.letter(), whileWaiting, way);
       }
     } finally {
       server.stop();

@@ -187,8 +187,7 @@ final class VolumeCopyTest {
                 .deadline(Duration.ofSeconds(30))
                 .connect();
         NewVolumes volumes =
-            new NewVolumes(
-                client, new Tar(), new Steps(System.out::println, Duration.ofMinutes(1), false))) {
+            new NewVolumes(client, new Tar(), new Steps(_ -> {}, Duration.ofMinutes(1), false))) {
       client.access().addUser("volumes", "password");
       volumes.copy(volume);
       volumes.finish(volume, "volumes");

@@ -56,6 +56,8 @@ public final class Evictions implements AutoCloseable {
   }
 
   /**
+   * Starts the threads.
+   *
    * @param isOn if false, it only ends the pauses of earlier evictions
    */
   public static Evictions start(LostServers servers, boolean isOn, InstantSource clock) {

@@ -177,11 +177,17 @@ public final class Spares implements AutoCloseable {
         ServiceView.volumesOf(task).stream()
             .filter(name -> name.equals(volume) || catalog.hasSpares(name))
             .toList();
-    Replica replica = new Replica(task, volumes, catalog::get, mounts, docker, lostServers::isLost);
+    Replica replica =
+        new Replica(
+            task, volumes, catalog::get, mounts, docker, lostServers::isLost, this::hasMounted);
     Path path = replica.mount(volume, mountId, links());
     replicas.put(task.id(), replica);
     replica.start();
     return path;
+  }
+
+  private synchronized boolean hasMounted(String taskId) {
+    return replicas.containsKey(taskId);
   }
 
   @GuardedBy("this") private DeferredLinks links() {
