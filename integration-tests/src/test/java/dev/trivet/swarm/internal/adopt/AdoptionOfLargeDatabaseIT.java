@@ -37,7 +37,7 @@ final class AdoptionOfLargeDatabaseIT {
       END
       docker-compose up -d
       until sql -c 'select 1'; do sleep 1; done
-      docker exec $(docker ps -qf name=bank.db) pgbench -q -i -I dtGvp -s 69 -U postgres
+      docker exec $(docker ps -qf name=bank.db) pgbench -q -i -I dtGvp -s 69 -U postgres postgres
       sql -c checkpoint
       """;
 
