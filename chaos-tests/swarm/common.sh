@@ -120,6 +120,14 @@ service_image() {
   fi
 }
 
+# load_stand_in NAME SERVER...: loads an image of test-images on these servers, and prints how a service names it.
+load_stand_in() {
+  local built
+  built=$("$here/test-images" "$1") &&
+    printf '%s\n' "${@:2}" | LAB_NODES=9 xargs -P 3 -I {} "$here/swarm-lab" docker {} load -q -i "${built% *}" >/dev/null &&
+    service_image "trivet-test/$1:latest" "${@:2}"
+}
+
 secret() { on "$manager" secret create "$1" - >/dev/null; } # secret NAME <CONTENT
 
 # Keys go through the JSON gateway, because the start of a JVM would hide the times that tests measure.

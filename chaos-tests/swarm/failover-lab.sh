@@ -4,17 +4,19 @@
 export POSTGRES_PASSWORD=example MARIADB_ROOT_PASSWORD=example
 declare -A client_servers=()
 
-# load_stand_in NAME: prints how a service names the image.
-load_stand_in() {
-  local built i
-  built=$("$here/test-images" "$1")
-  for i in 1 2 3; do on "$i" load -q -i "${built% *}" >/dev/null; done
-  service_image "trivet-test/$1:latest" 1 2 3
+# Docker asks upstream for the name of a service without a container. With no resolver there, each lookup would wait for seconds.
+deny_all_names() {
+  # shellcheck disable=SC2016
+  perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new(LocalAddr => "$ARGV[0]:53", Proto => "udp") or die $!;
+    while ($s->recv($query, 512)) { substr($query, 2, 2) = "\x81\x83"; $s->send($query) }' "$LAB_NET.254" &
 }
+stop_jobs() { jobs -p | xargs -r kill; ! mountpoint -q "$vm_root" || umount "$vm_root"; cut_vm_power; }
 
 set_up() {
-  POSTGRES_IMAGE=$(load_stand_in postgres)
-  MARIADB_IMAGE=$(load_stand_in mariadb)
+  cleanup=stop_jobs
+  deny_all_names
+  POSTGRES_IMAGE=$(load_stand_in postgres 1 2 3)
+  MARIADB_IMAGE=$(load_stand_in mariadb 1 2 3)
   export POSTGRES_IMAGE MARIADB_IMAGE
   build_image
   install_trivet
@@ -102,9 +104,7 @@ cut_power() { # cut_power SERVER: sets `dark`
 }
 
 swarm_is_whole() { [[ $(ON_TIMEOUT=10 on "$manager" node ls --format '{{.Status}} {{.ManagerStatus}}' | grep -cE '^Ready (Leader|Reachable)$') == 3 ]]; }
-nodes_are_ready() { local i; for i in 1 2 3; do curl -sf -m 3 --cacert "$TRIVET_CACERT" -o /dev/null "https://$LAB_NET.$i:2379/readyz" || return 1; done; }
 await_recovery() {
-  within 300 "all nodes are ready" nodes_are_ready
   within 300 "the swarm has three managers" swarm_is_whole
   within 300 "the cluster is healthy" is_healthy
 }

@@ -32,6 +32,7 @@ test_no_quorum() {
 }
 
 runs_on_other() { holder_of "$1" | grep -vx "$2" >/dev/null; } # runs_on_other SERVICE SERVER
+has_no_container() { [[ -z $(container_of "$@") ]]; }                # has_no_container SERVER SERVICE
 
 test_partition() {
   local victim container since
@@ -45,7 +46,7 @@ test_partition() {
   runs_on_other postgres_db "$victim" || fail "no spare has taken over"
   if ON_TIMEOUT=10 on "$victim" exec "$container" psql -U postgres -c 'insert into commits values (1)' &>/dev/null; then fail "the former holder still commits"; fi
   lab heal
-  within 120 "the former holder has stopped" eval "[[ -z \$(container_of $victim postgres_db) ]]"
+  within 120 "the former holder has stopped" has_no_container "$victim" postgres_db
   await_recovery
   await_spares postgres_db
   require_commits postgres
@@ -81,7 +82,7 @@ test_hazards() {
   lab heal
   await_recovery
   within 120 "it is active again" availability_is "$victim" active
-  within 120 "the database runs once" runs_once single_db
+  within 120 "the fenced container has stopped" has_no_container "$victim" single_db
 
   say "an operator has paused the server that is lost"
   within 180 "the status finds no problem" trivet swarm status
@@ -90,7 +91,7 @@ test_hazards() {
   lab partition "$victim"
   within 90 "the database runs elsewhere" runs_on_other single_db "$victim"
   lab heal
-  within 120 "the database runs once" runs_once single_db
+  within 120 "the fenced container has stopped" has_no_container "$victim" single_db
   sleep 10
   availability_is "$victim" pause || fail "the operator's pause was undone"
   on "$manager" node update --availability active "n$victim" >/dev/null

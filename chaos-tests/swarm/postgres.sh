@@ -5,10 +5,7 @@ export POSTGRES_PASSWORD=example
 committer=
 
 load_postgres_image() { # load_postgres_image SERVER...: the lab has no registry
-  local built
-  built=$("$here/test-images" postgres)
-  printf '%s\n' "$@" | LAB_NODES=9 xargs -P 3 -I {} "$here/swarm-lab" docker {} load -q -i "${built% *}" >/dev/null
-  POSTGRES_IMAGE=$(service_image trivet-test/postgres:latest "$@")
+  POSTGRES_IMAGE=$(load_stand_in postgres "$@")
   export POSTGRES_IMAGE
 }
 

@@ -25,18 +25,13 @@ publish_name() {
   for ((i = 1; i <= LAB_NODES; i++)); do echo "203.0.113.$i $site_name"; done >"$work/hosts"
 }
 
-load_stand_in() { # load_stand_in NAME TAG: on server 1
-  local built
-  built=$("$here/test-images" "$1")
-  on 1 load -q -i "${built% *}" >/dev/null
-  on 1 tag "trivet-test/$1" "$2"
-}
+load_as() { load_stand_in "$1" 1 >/dev/null; on 1 tag "trivet-test/$1" "$2"; } # load_as NAME TAG: on server 1
 
 # --- The Compose project on server 1 ---
 
 start_project() {
-  load_stand_in wordpress wordpress:6.1
-  load_stand_in mariadb mariadb:10.11
+  load_as wordpress wordpress:6.1
+  load_as mariadb mariadb:10.11
   shell_on 1 <<'END'
 mkdir /srv/blog && cd /srv/blog
 (umask 077; echo "DB_PASSWORD=$(openssl rand -hex 16)" >.env)
@@ -80,7 +75,7 @@ start_pebble() {
 
 # Gives every server a Caddy that trusts Pebble's API, and sets the variables that select both.
 load_caddy() {
-  load_stand_in caddy caddy:base
+  load_as caddy caddy:base
   mkdir "$work/caddy"
   cp "$work/pebble.pem" "$work/caddy"
   printf 'FROM caddy:base\nCOPY pebble.pem /etc/ssl/certs/ca-certificates.crt\n' >"$work/caddy/Dockerfile"

@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2154  # common.sh sets the variables
-# Server 3 of a lab as a virtual machine under software emulation: Debian 12 with its own kernel, systemd, cgroup v2, AppArmor and 2 GB.
-# Source it after common.sh; it needs LAB_NODES=2, LAB_SSH=1 and LAB_PUBLIC=1. Its two links end in the lab's switch.
+# The last server of a lab as a virtual machine under software emulation: Debian 12 with its own kernel, systemd, cgroup v2, AppArmor and 2 GB.
+# Source it after common.sh; it needs LAB_SSH=1. Its links end in the lab's switch.
 
 vm_packages=linux-image-cloud-amd64,systemd-sysv,udev,dbus,apparmor,docker.io,openssh-server,iproute2,nftables,procps,curl,e2fsprogs
 vm_packages+=,busybox-static,cryptsetup,clevis-luks,clevis-systemd,tang
 vm_base=$home/deploy/target/virtual-server-$(cksum <<<"$vm_packages" | cut -d' ' -f1).tar
-vm_dir=$LAB_DIR/vm
+vm_number=$((LAB_NODES + 1)) vm_dir=$LAB_DIR/vm vm_bridges=(br0 ${LAB_PUBLIC:+public})
 vm_root=$vm_dir/root
 slow=1800 # The limit of every wait, in seconds. It only ends a test that hangs.
 
@@ -14,7 +14,7 @@ in_switch() { nsenter --net="/run/netns/$LAB_NAME-sw" "$@"; }
 vm_ssh() { # vm_ssh [OPTION...] COMMAND
   in_switch timeout "$slow" ssh -F none -i "$LAB_DIR/ssh/client/id_ed25519" -o UserKnownHostsFile="$LAB_DIR/ssh/client/known_hosts" \
     -o BatchMode=yes -o LogLevel=error -o ConnectTimeout=60 -o ServerAliveInterval=30 \
-    -o ControlMaster=auto -o ControlPath="$vm_dir/ssh" -o ControlPersist=600 "root@$LAB_NET.3" "$@"
+    -o ControlMaster=auto -o ControlPath="$vm_dir/ssh" -o ControlPersist=600 "root@$LAB_NET.$vm_number" "$@"
 }
 vm() { vm_ssh "set -eo pipefail; $1"; } # vm SCRIPT
 vm_shell() { vm "$(cat)" </dev/null; }  # vm_shell <SCRIPT
@@ -27,13 +27,13 @@ build_vm_base() {
   mv "$work/base.tar" "$vm_base"
 }
 
-# The switch takes over this machine's address in the lab, so that no link leads out of the lab's namespaces.
+# In a lab with a public side, the switch takes over this machine's address, so that no link leads out of the lab's namespaces.
 connect_vm() {
-  local bridge
-  ip link delete "$LAB_NAME-host"
+  local bridge own=253
+  if [[ -n ${LAB_PUBLIC:-} ]]; then ip link delete "$LAB_NAME-host" && own=254; fi
   in_switch ip link set br0 address 02:00:00:00:00:fe
-  in_switch ip address add "$LAB_NET.254/24" dev br0
-  for bridge in br0 public; do
+  in_switch ip address add "$LAB_NET.$own/24" dev br0
+  for bridge in "${vm_bridges[@]}"; do
     in_switch ip tuntap add "vm-$bridge" mode tap
     in_switch ip link set "vm-$bridge" master "$bridge" up
   done
@@ -54,10 +54,10 @@ create_vm() {
   install -D -m 600 "$LAB_DIR/ssh/client/id_ed25519.pub" "$vm_root/root/.ssh/authorized_keys"
   echo 'HostKey /etc/ssh/lab' >"$vm_root/etc/ssh/sshd_config.d/lab.conf"
   install -m 600 "$LAB_DIR/ssh/host" "$vm_root/etc/ssh/lab"
-  configure_vm_link eth0 "$LAB_NET.3/24"
-  configure_vm_link eth1 203.0.113.3/24 2001:db8::3/64
-  echo n3 >"$vm_root/etc/hostname"
-  echo '127.0.0.1 localhost n3' >"$vm_root/etc/hosts"
+  configure_vm_link eth0 "$LAB_NET.$vm_number/24"
+  configure_vm_link eth1 "203.0.113.$vm_number/24" "2001:db8::$vm_number/64"
+  echo "n$vm_number" >"$vm_root/etc/hostname"
+  echo "127.0.0.1 localhost n$vm_number" >"$vm_root/etc/hosts"
   echo "nameserver $LAB_NET.254" >"$vm_root/etc/resolv.conf" # Nothing listens there, so names fail at once.
   systemctl --quiet --root "$vm_root" enable systemd-networkd
   systemctl --quiet --root "$vm_root" mask apt-daily.timer apt-daily-upgrade.timer
@@ -71,12 +71,12 @@ create_vm() {
 }
 
 boot_vm() {
+  local i links=()
+  for i in "${!vm_bridges[@]}"; do links+=(-nic "tap,ifname=vm-${vm_bridges[i]},script=no,downscript=no,model=virtio-net-pci,mac=02:00:00:00:0$i:0$vm_number"); done
   in_switch qemu-system-x86_64 -nodefaults -accel tcg -cpu Westmere -smp 2 -m 2048 -display none -no-reboot \
     -daemonize -pidfile "$vm_dir/pid" -serial "file:$vm_dir/console" -device virtio-rng-pci \
     -kernel "$vm_dir/kernel" -initrd "$vm_dir/initrd" -append 'root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off init_on_alloc=0 norandmaps quiet' \
-    -drive "file=$vm_dir/root.disk,format=raw,if=virtio" -drive "file=$vm_dir/data.disk,format=raw,if=virtio" \
-    -nic tap,ifname=vm-br0,script=no,downscript=no,model=virtio-net-pci,mac=02:00:00:00:00:03 \
-    -nic tap,ifname=vm-public,script=no,downscript=no,model=virtio-net-pci,mac=02:00:00:00:01:03
+    -drive "file=$vm_dir/root.disk,format=raw,if=virtio" -drive "file=$vm_dir/data.disk,format=raw,if=virtio" "${links[@]}"
   within "$slow" "the virtual server has booted" vm true
 }
 
