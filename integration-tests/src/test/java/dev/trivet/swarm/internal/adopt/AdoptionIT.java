@@ -89,7 +89,7 @@ final class AdoptionIT {
                 kill -KILL $!
                 cat first.log
                 """))
-        .contains("blog-data equals", "adopt --undo", "does not support it: depends_on")
+        .contains("blog-data equals", "adopt --undo", "does not support: depends_on")
         .doesNotContain("deploy the stack");
     String fingerprint =
         FINGERPRINT

@@ -74,7 +74,7 @@ final class Networks {
           .forEach(
               setting ->
                   findings.note(
-                      "%s: left out, because swarm does not support it: networks.%s.%s",
+                      "%s: loses what swarm does not support: networks.%s.%s",
                       service.name, key, setting));
     }
     service.target.put("networks", hasAliases ? joined : joined.fields().keySet());

@@ -214,8 +214,7 @@ final class Settings {
     }
     if (!dropped.isEmpty()) {
       findings.note(
-          "%s: left out, because swarm does not support it: %s",
-          service.name, String.join(", ", dropped));
+          "%s: loses what swarm does not support: %s", service.name, String.join(", ", dropped));
     }
     if (dropped.contains("depends_on")) {
       findings.note("Swarm starts all services at once, and restarts those that fail");
