@@ -1,6 +1,7 @@
 package dev.trivet.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.trivet.internal.CheckedJvms;
 import dev.trivet.local.MountProcess;
@@ -8,6 +9,7 @@ import dev.trivet.local.TestDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -29,10 +31,17 @@ final class QuickstartIT {
   /** The test is root already, and sudo may not be installed. */
   private static final String SUDO = "sudo() { [[ $1 != --* ]] || shift; \"$@\"; }\n";
 
-  @TempDir private Path directory;
+  /** Leaves only the archive. */
+  private static final String PACK =
+      "cd ..; tar -czf trivet-1.0.0-linux-amd64.tar.gz --remove-files trivet-1.0.0\n";
+
+  private static final String PAGE = "quickstart-local.md";
+
+  private Path directory;
 
   @BeforeEach
-  void install() throws IOException {
+  void install(@TempDir Path downloads) throws IOException {
+    directory = downloads.resolve("trivet-1.0.0");
     TestDistribution.install(directory);
     Files.copy(Path.of("../README.md"), directory.resolve("README.md"));
   }
@@ -42,22 +51,29 @@ final class QuickstartIT {
     boolean canMount = MountProcess.obstacle().isEmpty();
     List<String> blocks =
         BLOCK
-            .matcher(Files.readString(Path.of("../docs/quickstart-local.md")))
+            .matcher(Files.readString(Path.of("../docs", PAGE)))
             .results()
             .map(block -> block.group(1))
             .toList();
     String commands =
         blocks.stream()
-            .skip(1)
+            .skip(3)
             .flatMap(String::lines)
             .filter(line -> canMount || !line.contains("sudo "))
             .collect(Collectors.joining("\n"));
     try {
-      String demo = run(blocks.getFirst());
+      String demo = run(PACK + blocks.get(0) + blocks.get(1));
       String export = EXPORT.matcher(demo).results().findFirst().orElseThrow().group();
 
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .untilAsserted(
+              () ->
+                  Samples.assertShown(
+                      PAGE, "List the members", run(export + "\n" + blocks.get(2))));
       String output = run(SUDO + export + "\n" + commands);
 
+      Samples.assertShown(PAGE, "Start a cluster", demo);
       assertThat(demo).contains("ok      every acknowledged write was applied exactly once");
       assertThat(output)
           .containsSubsequence(
@@ -101,8 +117,8 @@ final class QuickstartIT {
 
   /** Returns the standard output of a script, which stops at the first command that fails. */
   private String run(String script) throws IOException, InterruptedException {
-    Path out = Files.createTempFile(directory, "out", ".txt");
-    Path err = Files.createTempFile(directory, "err", ".txt");
+    Path out = Files.createTempFile(directory.getParent(), "out", ".txt");
+    Path err = Files.createTempFile(directory.getParent(), "err", ".txt");
     ProcessBuilder builder =
         new ProcessBuilder("bash", "-exo", "pipefail", "-c", script).directory(directory.toFile());
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));

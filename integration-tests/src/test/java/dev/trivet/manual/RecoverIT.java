@@ -74,7 +74,7 @@ final class RecoverIT {
     NodeProcess survivor = cluster.nodes().getFirst();
     List<NodeProcess> others = cluster.nodes().subList(1, 3);
     client.blobs().createBucket("photos");
-    putBlob("lost", 1);
+    putBlob("cat.jpg", 1);
     Path lostExtent = awaitExtents(survivor, 1).getFirst();
     putBlob("kept", 2);
     var _ = awaitExtents(survivor, 2);
@@ -91,12 +91,14 @@ final class RecoverIT {
     }
     Files.delete(lostExtent);
 
-    assertThat(succeed(blocks.next(), ""))
+    String dryRun = succeed(blocks.next(), "");
+    Samples.assertShown("how-to/recover.md", "Two disks are lost", dryRun);
+    assertThat(dryRun)
         .containsSubsequence(
             "member n1 of cluster " + formerId,
             "last log entry: index ",
             "members to drop: n2, n3",
-            "missing extents: 1\nlost blob photos/lost\nwarning: without --bump-revision",
+            "missing extents: 1\nlost blob photos/cat.jpg\nwarning: without --bump-revision",
             "are issued again\ndry run");
     String recover = blocks.next();
     assertThat(run(recover, "yes\n").output()).contains("not confirmed");
@@ -111,9 +113,9 @@ final class RecoverIT {
         .until(() -> survivor.isReady() && client.cluster().status().getMembersCount() == 3);
     var _ = succeed(blocks.next(), "");
     Result damaged = run(blocks.next(), "");
-    assertThat(damaged.output()).contains("lost blob photos/lost\nverdict: DAMAGED");
+    assertThat(damaged.output()).contains("lost blob photos/cat.jpg\nverdict: DAMAGED");
     assertThat(damaged.exitCode()).isEqualTo(7);
-    putBlob("lost", 3);
+    putBlob("cat.jpg", 3);
     assertThat(succeed(blocks.next(), "")).contains("verdict: CLEAN");
     assertThat(succeed(blocks.next(), "")).contains("verdict: CLEAN");
 

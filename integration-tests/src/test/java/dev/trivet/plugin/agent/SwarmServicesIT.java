@@ -10,6 +10,7 @@ import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
+import dev.trivet.manual.Samples;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeOptions;
 import dev.trivet.node.bootstrap.InitialMember;
@@ -147,7 +148,8 @@ final class SwarmServicesIT {
           .containsExactly("twin", "exclusive_volume", "start_first", "few_managers");
       assertThat(causesOf("shop_proxy")).isEmpty();
       CommandRun status = status();
-      System.out.println(status.out() + status.err());
+      Samples.assertShown(
+          "how-to/check-services.md", "Check that your services survive", status.out());
       assertThat(status.code()).isEqualTo(7);
       assertThat(status.err()).contains("service shop_db may not", "service shop_web may not");
       assertThat(findings(client)).hasSize(3);

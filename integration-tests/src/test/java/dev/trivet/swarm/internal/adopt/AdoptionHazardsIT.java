@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.manual.Samples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +55,7 @@ final class AdoptionHazardsIT {
     OneServer server = new OneServer(directory, 68);
     try {
       server.start();
+      theManualShowsARealPlan(server);
       shell(server, PROJECT);
       aFarDateIsRejectedBeforeTheStop(server);
       whatOnlySwarmRejectsIsFoundByTheDryRun(server);
@@ -63,6 +65,29 @@ final class AdoptionHazardsIT {
     } finally {
       server.stop();
     }
+  }
+
+  private static void theManualShowsARealPlan(OneServer server) throws IOException {
+    shell(
+        server,
+        """
+        for name in mariadb:11 wordpress:6; do tar -C image -c . | docker import -c 'ENV PATH=/bin' - $name; done
+        mkdir blog && cd blog
+        cat >compose.yaml <<'END'
+        x-idle: &idle {restart: always, command: [sleep, 1d], stop_signal: SIGKILL}
+        services:
+          db: {<<: *idle, image: "mariadb:11", volumes: ["db:/var/lib/mysql"]}
+          wordpress: {<<: *idle, image: "wordpress:6", depends_on: [db], ports: ["8080:80"], volumes: ["html:/var/www/html"]}
+        volumes: {db: , html: }
+        END
+        docker-compose up -d
+        for name in db html; do head -c 20M /dev/urandom | split -b 100K - /var/lib/docker/volumes/blog_$name/_data/; done
+        """);
+
+    Samples.assertShown(
+        "how-to/adopt.md",
+        "Read the plan",
+        shell(server, "trivet swarm adopt /srv/blog --dry-run"));
   }
 
   private static void aFarDateIsRejectedBeforeTheStop(OneServer server) {
