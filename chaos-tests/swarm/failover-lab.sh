@@ -10,7 +10,7 @@ deny_all_names() {
   perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new(LocalAddr => "$ARGV[0]:53", Proto => "udp") or die $!;
     while ($s->recv($query, 512)) { substr($query, 2, 2) = "\x81\x83"; $s->send($query) }' "$LAB_NET.254" &
 }
-stop_jobs() { jobs -p | xargs -r kill; ! mountpoint -q "$vm_root" || umount "$vm_root"; cut_vm_power; }
+stop_jobs() { jobs -p | xargs -r kill; ! mountpoint -q "$vm_root" || umount "$vm_root"; vm_is_off || cut_vm_power; }
 
 set_up() {
   cleanup=stop_jobs
