@@ -14,8 +14,7 @@ final class Silences {
   static final Duration PROBE_INTERVAL = Duration.ofMillis(250);
 
   /** The probes since the last response. A server that has never responded has no entry. */
-  @GuardedBy("this")
-  private final Map<String, Long> unanswered = new HashMap<>();
+  @GuardedBy("this") private final Map<String, Long> unanswered = new HashMap<>();
 
   synchronized void recordProbe(String server) {
     unanswered.computeIfPresent(server, (_, count) -> count + 1);
