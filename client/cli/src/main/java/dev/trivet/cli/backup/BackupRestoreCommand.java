@@ -37,9 +37,7 @@ import picocli.CommandLine.Parameters;
     description =
         "Restore everything into a new cluster; or one volume or bucket, or single files, into any.",
     footer = {
-      "Only --overwrite replaces data. Repeat an interrupted restore to continue; with --path, add",
-      "--skip-existing or --overwrite. -o value prints the backup's ID. What is lost is listed; the exit",
-      "code is then 8 for a damaged backup, and 7 for an incomplete one or if nothing was restored.",
+      "Run it again after an interruption. Exits with 7 or 8 if data is lost. -o value prints the ID.",
       "Example: trivet backup restore --repo /mnt/backups --volume db --as db-restored"
     })
 final class BackupRestoreCommand implements Callable<Integer> {

@@ -18,14 +18,13 @@ final class PathOptions implements OfOneCommand {
   @Option(
       names = "--path",
       paramLabel = "PATH",
-      description =
-          "Restore only this file or directory of the volume, or with --to of the bucket. May be repeated.")
+      description = "Only this path of the volume, or with --to of the bucket. Repeatable.")
   private @Nullable List<String> paths;
 
   @Option(
       names = "--to",
       paramLabel = "DIR",
-      description = "Write the files, blobs or keys below this local directory. Needs no cluster.")
+      description = "Write files, blobs or keys to this directory. Needs no cluster.")
   private @Nullable String directory;
 
   @Option(names = "--keys", description = "With --to: write each key's value to a file.")
