@@ -179,12 +179,11 @@ public final class BackupCommand {
       description =
           "Remove old backups, and the files that no other backup needs. Needs no cluster.",
       footer = {
-        "The --keep options apply to each cluster's backups separately. Without them, only the",
-        "named backups and the leftovers of interrupted ones are removed. -o value prints the",
-        "removed IDs. If --endpoints is set, the cluster drops them from its history at once;",
-        "otherwise it does with the next backup to this repository.",
-        "No backup is removed in favor of an incomplete one, and no data while a remaining one lacks a",
-        "file; the exit code is then 7.",
+        "The --keep options apply to each cluster's backups separately. Without them, only the named",
+        "backups and the leftovers of interrupted ones are removed. -o value prints the removed IDs. If",
+        "--endpoints is set, the cluster drops them from its history at once; otherwise it does with the",
+        "next backup to this repository. No backup is removed in favor of an incomplete one, and no data",
+        "while a remaining one lacks a file; the exit code is then 7.",
         "Example: trivet backup prune --repo /mnt/backups --keep-daily 7 --keep-weekly 4"
       })
   int prune(
