@@ -1,5 +1,6 @@
 package dev.trivet.plugin;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
@@ -72,16 +73,21 @@ final class LiveMounts {
    * @throws dev.trivet.errors.TrivetException STOPPING once {@link #stopMounting} was called
    */
   Path mount(String volume, String id, CallDeadline deadline) {
-    return mount(volume, id, deadline, null, _ -> true);
+    return requireNonNull(tryMount(volume, id, deadline, null, _ -> true));
+  }
+
+  /** As {@link #mount}, but returns null if only others use the mount. */
+  @Nullable Path mountAlone(String volume, String id, CallDeadline deadline) {
+    return tryMount(volume, id, deadline, null, users -> users.contains(id) || users.isEmpty());
   }
 
   /**
-   * As the other, with conditions.
+   * As {@link #mount}, with conditions.
    *
    * @param with makes a missing mount; null for the usual way
-   * @param mayJoin gets the mount's users; if it is false, the call fails with VOLUME_IN_USE
+   * @param mayJoin gets the mount's users; if it is false, the result is null
    */
-  Path mount(
+  @Nullable Path tryMount(
       String volume,
       String id,
       CallDeadline deadline,
@@ -97,9 +103,7 @@ final class LiveMounts {
         if (mount.closing == null && mount.isOpen()) {
           if (mount.opening.join().isAlive()) {
             if (!mayJoin.test(mount.userIds())) {
-              throw ErrorCode.VOLUME_IN_USE.exception(
-                  "volume %s has spares, so only one container may use it, and another does"
-                      .formatted(volume));
+              return null;
             }
             mount.addUser(id);
             return mount.directory;

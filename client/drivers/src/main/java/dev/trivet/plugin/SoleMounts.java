@@ -5,6 +5,7 @@ import dev.trivet.plugin.internal.spares.LocalMounts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The mounts of volumes with spares. Each serves one container at a time, so two replicas on one
@@ -26,7 +27,16 @@ final class SoleMounts implements LocalMounts {
 
   /** For a container that is no replica. It waits as for any other volume. */
   Path mount(String volume, String id, CallDeadline deadline) {
-    return mounts.mount(volume, id, deadline, null, users -> users.contains(id) || users.isEmpty());
+    return requireAlone(volume, mounts.mountAlone(volume, id, deadline));
+  }
+
+  private static Path requireAlone(String volume, @Nullable Path mounted) {
+    if (mounted == null) {
+      throw ErrorCode.VOLUME_IN_USE.exception(
+          "volume %s has spares, so only one container may use it, and another does"
+              .formatted(volume));
+    }
+    return mounted;
   }
 
   boolean isUser(String volume, String id) {
@@ -35,7 +45,11 @@ final class SoleMounts implements LocalMounts {
 
   @Override
   public void reserve(String volume) {
-    var _ = mounts.mount(volume, RESERVATION, new CallDeadline(LIMIT), singleAttempt, Set::isEmpty);
+    var _ =
+        requireAlone(
+            volume,
+            mounts.tryMount(
+                volume, RESERVATION, new CallDeadline(LIMIT), singleAttempt, Set::isEmpty));
   }
 
   @Override
@@ -50,12 +64,14 @@ final class SoleMounts implements LocalMounts {
           throw ErrorCode.VOLUME_IN_USE.exception(
               "the reserved mount of volume " + volume + " has ended");
         };
-    return mounts.mount(
+    return requireAlone(
         volume,
-        mountId,
-        new CallDeadline(VolumeDriver.LIMIT),
-        lost,
-        users -> isReservedFor(users, ownIds));
+        mounts.tryMount(
+            volume,
+            mountId,
+            new CallDeadline(VolumeDriver.LIMIT),
+            lost,
+            users -> isReservedFor(users, ownIds)));
   }
 
   @Override

@@ -31,8 +31,14 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   private final KnownVolumes known;
   private final Thread refresher;
 
-  /** Whether each volume that was read has spares. */
-  private final Map<String, Boolean> sparesByName = new ConcurrentHashMap<>();
+  /** Of each volume that was read. */
+  private final Map<String, Use> usesByName = new ConcurrentHashMap<>();
+
+  private enum Use {
+    EXCLUSIVE,
+    SPARES,
+    SHARED
+  }
 
   private VolumeCatalog(Volumes volumes, KnownVolumes known) {
     this.volumes = volumes;
@@ -83,27 +89,34 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
 
   private void remember(VolumeRecord volume) {
     known.add(volume.getName());
-    sparesByName.put(volume.getName(), volume.getSpares());
+    usesByName.put(
+        volume.getName(),
+        volume.getSpares() ? Use.SPARES : volume.getShared() ? Use.SHARED : Use.EXCLUSIVE);
   }
 
   private void forget(String name) {
     known.remove(name);
-    sparesByName.remove(name);
+    usesByName.remove(name);
   }
 
   /** Whether the cluster has described the volume since this driver started. */
   boolean wasRead(String name) {
-    return sparesByName.containsKey(name);
+    return usesByName.containsKey(name);
   }
 
   @Override
   public boolean hasSpares(String name) {
-    return sparesByName.getOrDefault(name, false);
+    return usesByName.get(name) == Use.SPARES;
+  }
+
+  /** Whether the volume was shared when it was last read. Does not block. */
+  boolean isShared(String name) {
+    return usesByName.get(name) == Use.SHARED;
   }
 
   @Override
   public List<String> withSpares() {
-    return sparesByName.keySet().stream().filter(this::hasSpares).toList();
+    return usesByName.keySet().stream().filter(this::hasSpares).toList();
   }
 
   @Override

@@ -43,6 +43,7 @@ final class VolumeDriver {
   private final LiveMounts mounts;
   private final SoleMounts soleMounts;
   private final Spares spares;
+  private final RemovedTasks removedTasks;
   private final Duration wait;
   private final Runnable handOver;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
@@ -57,10 +58,12 @@ final class VolumeDriver {
       LiveMounts mounts,
       SoleMounts soleMounts,
       Spares spares,
+      RemovedTasks removedTasks,
       Duration wait,
       Runnable handOver) {
     this.soleMounts = soleMounts;
     this.spares = spares;
+    this.removedTasks = removedTasks;
     this.wait = wait;
     this.handOver = handOver;
     this.volumes = volumes;
@@ -161,8 +164,20 @@ final class VolumeDriver {
     Path directory =
         hasSpares(name, deadline)
             ? mountWithSpares(name, id, deadline)
-            : mounts.mount(name, id, deadline);
+            : mountWithoutSpares(name, id, deadline);
     return done("Mountpoint", text(directory.toString()));
+  }
+
+  /** Containers share the mount, but not with one whose place they may be taking. */
+  private Path mountWithoutSpares(String name, String id, CallDeadline deadline) {
+    Path alone = mounts.mountAlone(name, id, deadline);
+    if (alone != null) {
+      return alone;
+    }
+    if (!volumes.isShared(name)) {
+      removedTasks.awaitStopped(name, wait);
+    }
+    return mounts.mount(name, id, deadline);
   }
 
   /** Docker has just asked for the volume, so this rarely needs the cluster. */

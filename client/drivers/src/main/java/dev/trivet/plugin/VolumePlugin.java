@@ -58,7 +58,14 @@ public final class VolumePlugin implements AutoCloseable {
         Spares.start(paths.mounts(), dockerSocket(), catalog, core.soleMounts(), lostServers);
     try {
       VolumeDriver driver =
-          new VolumeDriver(catalog, mounts, core.soleMounts(), spares, wait, this::handOver);
+          new VolumeDriver(
+              catalog,
+              mounts,
+              core.soleMounts(),
+              spares,
+              new RemovedTasks(dockerSocket()),
+              wait,
+              this::handOver);
       this.socket =
           PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
     } catch (IOException | RuntimeException e) {

@@ -80,7 +80,15 @@ final class LiveMountsTest {
                 directory.resolve("docker.sock"), client.channel(), LONG, System::nanoTime);
         Spares spares =
             Spares.start(directory, directory.resolve("docker.sock"), catalog, sole, lost)) {
-      VolumeDriver driver = new VolumeDriver(catalog, mounts, sole, spares, LONG, () -> {});
+      VolumeDriver driver =
+          new VolumeDriver(
+              catalog,
+              mounts,
+              sole,
+              spares,
+              new RemovedTasks(directory.resolve("docker.sock")),
+              LONG,
+              () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 
