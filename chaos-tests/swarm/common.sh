@@ -62,10 +62,10 @@ stop_lab() {
   if ((code != 0)); then
     timeout 20 "$here/swarm-lab" status || true
     for service in $(ON_TIMEOUT=10 on "$manager" service ls --format '{{.Name}}' 2>/dev/null); do
-      ON_TIMEOUT=10 on "$manager" service ps --no-trunc "$service" 2>/dev/null | head -n 5 || true
+      ON_TIMEOUT=10 on "$manager" service ps --no-trunc "$service" 2>/dev/null | head -n 20 || true
       ON_TIMEOUT=10 on "$manager" service logs --tail 15 "$service" 2>&1 || true
     done
-    for server in $(seq "$LAB_NODES"); do ON_TIMEOUT=10 on "$server" logs --tail 15 trivet-volume-driver 2>&1 || true; done
+    for server in $(seq "$LAB_NODES"); do ON_TIMEOUT=10 on "$server" logs trivet-volume-driver 2>&1 | grep -v $'^\t' | tail -n 40 || true; done
   fi
   $cleanup || true
   [[ ${KEEP_LAB:-} == up ]] || timeout 120 "$here/swarm-lab" down ${KEEP_LAB:+--keep} || say "the lab is still up; run $here/swarm-lab down"
