@@ -74,8 +74,8 @@ final class FakeSwarm implements AutoCloseable {
     Json service =
         Json.parse(
             """
-            {ID: %1$s, CreatedAt: '2020-01-03T00:00:00.5Z', Spec: {Name: %1$s,
-             Mode: {Replicated: {Replicas: 1}},
+            {ID: %1$s, CreatedAt: '2020-01-03T00:00:00.5Z', UpdatedAt: '2020-01-03T00:00:00.5Z',
+             Spec: {Name: %1$s, Mode: {Replicated: {Replicas: 1}},
              TaskTemplate: {ContainerSpec: {Image: 'app:1@sha256:00', Mounts: [%2$s]}}}}"""
                 .formatted(name, mounts));
     services.put(name, service);

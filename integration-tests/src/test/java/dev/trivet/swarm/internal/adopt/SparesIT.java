@@ -202,6 +202,24 @@ final class SparesIT {
         .isEqualTo("updating\n1 2");
   }
 
+  @Test
+  void aSpareThatHadNoServerDuringADeploymentReturnsWithTheServer() {
+    assertThat(
+            shell(
+                """
+                server=$(docker node ls -q)
+                trap 'docker node update --availability active $server >/dev/null' EXIT
+                deploy 1; settle 1
+                docker node update --availability pause $server >/dev/null
+                docker kill $(container) >/dev/null
+                within '[[ $(starts) != 1 ]] && docker service ps s_db | grep "no suitable node"'
+                deploy 1; sleep 3
+                docker node update --availability active $server >/dev/null
+                settle 1; starts
+                """))
+        .isEqualTo("1 1");
+  }
+
   private String shell(String script) {
     return requireNonNull(server).shell(FUNCTIONS + script);
   }

@@ -61,7 +61,7 @@ public final class Evictions implements AutoCloseable {
    * @param isOn if false, it only ends the pauses of earlier evictions
    */
   public static Evictions start(LostServers servers, boolean isOn, InstantSource clock) {
-    Evictions evictions = new Evictions(servers, Path.of(CONTROL_DIRECTORY, "control.sock"), clock);
+    Evictions evictions = new Evictions(servers, SwarmControl.SOCKET, clock);
     servers.start();
     evictions.loops.start("returned-servers", INTERVAL, evictions::releaseReturned);
     if (isOn) {

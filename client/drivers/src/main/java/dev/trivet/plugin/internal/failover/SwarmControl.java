@@ -30,7 +30,9 @@ import javax.net.ssl.SSLException;
  *
  * <p>Source: api/control.proto of SwarmKit.
  */
-final class SwarmControl implements AutoCloseable {
+public final class SwarmControl implements AutoCloseable {
+  public static final Path SOCKET = Path.of(Evictions.CONTROL_DIRECTORY, "control.sock");
+
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   /** The request's only field is the task's id, so it is encoded like a StringValue. */
@@ -45,7 +47,7 @@ final class SwarmControl implements AutoCloseable {
   private final EventLoopGroup loop;
   private final ManagedChannel channel;
 
-  SwarmControl(Path socket) throws SSLException {
+  public SwarmControl(Path socket) throws SSLException {
     // Only root can create this socket, so its certificate proves nothing more.
     SslContext tls =
         GrpcSslContexts.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE).build();
@@ -63,7 +65,7 @@ final class SwarmControl implements AutoCloseable {
   }
 
   /** Returns false if the task was gone already. The swarm replaces it at once. */
-  boolean removeTask(String id) {
+  public boolean removeTask(String id) {
     try {
       var _ =
           ClientCalls.blockingUnaryCall(

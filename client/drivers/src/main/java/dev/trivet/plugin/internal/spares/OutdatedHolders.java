@@ -100,6 +100,7 @@ final class OutdatedHolders {
                       running,
                       holder.task,
                       "volume " + volume + " belongs to service " + owner.name()));
+      ForgottenTasks.replace(docker.view(running.serviceId()));
     }
     if (holder.task.spec().hasSettingsOf(service.spec().task()) && !service.isUpdating()) {
       holder.idleUpdate = null;

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param update null if the service was never updated
  */
-public record Service(String id, Instant createdAt, ServiceSpec spec, @Nullable Update update) {
+public record Service(
+    String id, Instant createdAt, Instant updatedAt, ServiceSpec spec, @Nullable Update update) {
   /** The label in which {@code docker stack deploy} keeps the image's name as it was given. */
   public static final String IMAGE_LABEL = "com.docker.stack.image";
 
@@ -31,6 +32,7 @@ public record Service(String id, Instant createdAt, ServiceSpec spec, @Nullable 
     return new Service(
         service.text("ID"),
         service.time("CreatedAt"),
+        service.time("UpdatedAt"),
         ServiceSpec.parse(service.object("Spec")),
         service.has("UpdateStatus") ? Update.parse(service.object("UpdateStatus")) : null);
   }

@@ -11,7 +11,7 @@ public final class PartialResponses {
   private static final String MOUNTS = "Mounts: [{Destination: '/data', RW: true}]";
   private static final String SERVICE =
       """
-      {ID: id, Version: {Index: 1}, CreatedAt: %s,
+      {ID: id, Version: {Index: 1}, CreatedAt: %1$s, UpdatedAt: %1$s,
        Spec: {Name: name, Mode: {}, TaskTemplate: {ContainerSpec: {Image: image}}}}"""
           .formatted(TIME);
   private static final String TASK =
