@@ -109,9 +109,9 @@ kill_trivet_leader() {
   sleep 5
   await_recovery
 }
-hog_cpu() { # hog_cpu SERVER: for a minute, with four programs for each core
+start_cpu_hog() { # start_cpu_hog SERVER: four programs for each core
   say "a CPU hog on server $1"
-  on "$1" run --rm --network none --entrypoint sh "$POSTGRES_IMAGE" -c "for i in $(seq -s ' ' $((4 * $(nproc)))); do (while :; do :; done) & done; sleep 60"
+  on "$1" run -d --name hog --network none --entrypoint sh "$POSTGRES_IMAGE" -c "for i in $(seq -s ' ' $((4 * $(nproc)))); do (while :; do :; done) & done; wait" >/dev/null
 }
 stall_server() { # stall_server SERVER: for longer than a lease, and too briefly for swarm to give it up
   say "server $1 stalls"
@@ -141,7 +141,8 @@ test_steady() {
   on "$holder" exec "${before#* }" pgbench -q -i -s 2 -U postgres postgres
   ON_TIMEOUT=$((seconds + 900)) on "$holder" exec "${before#* }" pgbench -c 4 -R 50 -T "$seconds" -U postgres postgres >"$work/pgbench" 2>&1 &
   load=$! end=$((SECONDS + seconds))
-  set -- kill_trivet_leader restart_driver hog_cpu stall_server upgrade_trivet
+  start_cpu_hog "$holder"
+  set -- kill_trivet_leader restart_driver stall_server upgrade_trivet
   while ((SECONDS < end)); do
     for fault in "$@"; do
       await_spares postgres_db
@@ -152,6 +153,7 @@ test_steady() {
     set -- kill_trivet_leader
     sleep 20
   done
+  on "$holder" kill hog >/dev/null || fail "the CPU hog has ended early"
   wait "$load" || fail "pgbench has failed: $(<"$work/pgbench")"
   say "the database has stayed on server $holder; $(grep 'actually processed' "$work/pgbench")"
   [[ $(query postgres 'select (select sum(abalance) from pgbench_accounts) = (select sum(delta) from pgbench_history)') == t ]] || fail "the balances are wrong"
