@@ -10,6 +10,11 @@ function withoutCommonWords(word) {
   return common.test(term) ? null : term;
 }
 
+/** In a short word, one changed letter gives another word: "new" would find "net". */
+function allowedTypos(word) {
+  return word.length > 4 ? 0.2 : 0;
+}
+
 /** Someone who searches usually wants a guide, and rarely the design or the history. */
 function boostByKindOfPage(address) {
   if (/\/(adr|design)\/|CHANGELOG|CONTRIBUTING|\/cli\.html/.test(address)) {
@@ -52,7 +57,7 @@ export default defineConfig({
         // These functions run in the browser, so they must not use anything else in this file.
         miniSearch: {
           options: { processTerm: withoutCommonWords },
-          searchOptions: { boostDocument: boostByKindOfPage },
+          searchOptions: { boostDocument: boostByKindOfPage, fuzzy: allowedTypos },
         },
       },
     },
