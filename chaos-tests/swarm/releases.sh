@@ -25,7 +25,10 @@ test_release() {
   on 1 rmi "$image" >/dev/null
   load_postgres_image 1 2 3
   { printed quickstart.md 'Get Trivet'; printed quickstart.md Install | sed '$d'; } |
-    in_download TRIVET_SWARM_INSTALL_DATA_DIR=/srv/disk || fail "the installation failed"
+    in_download TRIVET_SWARM_INSTALL_DATA_DIR=/srv/disk | tee "$work/output" || fail "the installation failed"
+  # shellcheck disable=SC2016  # a Markdown fence
+  if sed -n '/^```text/,/^```$/{/```/!p}' "$home/docs/quickstart.md" | sed "s/10\.0\.0\./$LAB_NET./g; s|/root/.config|$XDG_CONFIG_HOME|" |
+    grep -vxFf "$work/output"; then fail "the installer does not print these lines of the quickstart's sample"; fi
   [[ -n $(lab exec 3 ls /srv/raw/trivet-n3) ]] || fail "n3 has no data on its disk"
 
   for i in 1 3; do on 1 node update --availability pause "n$i" >/dev/null; done # so that the database starts on server 2
