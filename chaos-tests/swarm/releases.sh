@@ -54,7 +54,7 @@ load_release() { # load_release COMMIT IMAGE: in a bare lab
 # build_release COMMIT IMAGE: gives server 1 that release's image, built once with its own scripts, and sets `released` to its sources.
 # The libraries are shared with the integration tests.
 build_release() {
-  local archive=$home/deploy/target/image/release-$1.tar libraries=$home/integration-tests/target/releases/$1
+  local archive=$home/deploy/target/image/release-$1-${2#*:}.tar libraries=$home/integration-tests/target/releases/$1
   released=$work/release-$1
   mkdir -p "$released/deploy/target/image" "${archive%/*}"
   git -C "$home" archive "$1" | tar -x -C "$released"
