@@ -24,10 +24,10 @@ final class KernelCacheRacesIT extends KernelMounts {
       """
       from pathlib import Path
       a, b, c = map(Path, mounts)
-      def begin(source, target):
+      def begin(source, target, witness=c):
           # Returns when the cluster has made a rename, whose call then waits for the first mount.
           # A listing would not do, because it would wait for leases of its own.
-          changed = lambda: (c / source).parent.stat().st_mtime_ns
+          changed = lambda: (witness / source).parent.stat().st_mtime_ns
           before = changed()
           threading.Thread(target=os.rename, args=(b / source, b / target)).start()
           while changed() == before: time.sleep(0.005)
@@ -51,21 +51,24 @@ final class KernelCacheRacesIT extends KernelMounts {
         def rename():
             os.rename(a / 'rename/old', a / 'rename/taken')
             return (a / 'rename/taken').read_text()
-        def list(): return os.listdir(a / 'list') == ['old'] and (a / 'list/old').read_text()
+        def list(): return os.listdir(a / 'list'), (a / 'list/new').exists(), (a / 'list/old').read_text()
         def lock(): return fcntl.flock(guard, fcntl.LOCK_EX) or (a / 'lock/old').read_text()
         def race(call):
             all_cached.wait()
-            begin(f'{call.__name__}/new', f'{call.__name__}/old')
+            # A listing comes from the mount's cache, which can get the rename later than another.
+            begin(f'{call.__name__}/new', f'{call.__name__}/old', a if call is list else c)
             seen[call.__name__] = call()
         calls, seen, guard = [rename, list, lock], {}, open(a / 'guard')
-        all_cached = threading.Barrier(3, lambda: [os.stat(f'{a}/{each.__name__}/old') for each in calls])
+        cached = 'rename/old', 'list/old', 'list/new', 'lock/old'
+        all_cached = threading.Barrier(3, lambda: [os.stat(a / name) for name in cached])
         threads = [threading.Thread(target=race, args=(each,)) for each in calls]
         for each in threads: each.start()
         for each in threads: each.join()
         print(sorted(seen.items()))
         """;
 
-    assertThat(runOnAll(script)).isEqualTo("[('list', 'new'), ('lock', 'new'), ('rename', 'new')]");
+    assertThat(runOnAll(script))
+        .isEqualTo("[('list', (['old'], False, 'new')), ('lock', 'new'), ('rename', 'new')]");
     assertThat(mounts.getFirst().delayedChanges()).isPositive();
   }
 
