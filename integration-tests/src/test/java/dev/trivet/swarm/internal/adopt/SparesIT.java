@@ -44,14 +44,14 @@ final class SparesIT {
           command: [sh, -c, 'echo $1 >>/starts; [ $1 != broken ] && echo $1 >/data/version && echo $1 >/more/version && exec sleep 1d']
           stop_signal: SIGKILL
           volumes: [${VOLUMES:-"data:/data", "more:/more"}, "/srv/starts:/starts"]
-          deploy: {replicas: 3, endpoint_mode: dnsrr, restart_policy: {delay: 1s}, update_config: {${UPDATE:-}}}
+          deploy: {replicas: ${REPLICAS:-3}, endpoint_mode: dnsrr, restart_policy: {delay: 1s}, update_config: {${UPDATE:-}}}
       END
         docker stack deploy --resolve-image never -c s.yml "${@:2}" s >/dev/null 2>&1
       }
       container() { docker ps -qf name=s_${1:-db}; }
       state() { docker service inspect -f '{{if .UpdateStatus}}{{.UpdateStatus.State}}{{end}}' s_db; }
       waiting() { docker service ps -f desired-state=running --format '{{.CurrentState}}' s_db | grep -cE '^(Preparing|Starting)'; }
-      settle() { within "[[ \\$(tail -n 1 starts) == $1 && \\$(container) && \\$(waiting) == 2 && \\$(state) != @(updating|rollback_started) ]]"; }
+      settle() { within "[[ \\$(tail -n 1 starts) == $1 && \\$(container) && \\$(waiting) == $((${REPLICAS:-3} - 1)) && \\$(state) != @(updating|rollback_started) ]]"; }
       starts() { paste -sd' ' starts; }
       """;
 
@@ -211,13 +211,15 @@ final class SparesIT {
                 trap 'docker node update --availability active $server >/dev/null' EXIT
                 deploy 1; settle 1
                 docker node update --availability pause $server >/dev/null
-                docker kill $(container) >/dev/null
-                within '[[ $(starts) != 1 ]] && docker service ps s_db | grep "no suitable node"'
-                deploy 1; sleep 3
+                REPLICAS=4; deploy 1
+                within 'docker service ps s_db | grep "no suitable node"'
+                deploy 1
+                # Any change of a server makes the scheduler try again.
+                docker node update --label-add changed=yes $server >/dev/null; sleep 3
                 docker node update --availability active $server >/dev/null
                 settle 1; starts
                 """))
-        .isEqualTo("1 1");
+        .isEqualTo("1");
   }
 
   private String shell(String script) {
