@@ -84,7 +84,13 @@ public final class RestoreTransfer {
 
   /** Restores nothing if the repository lacks anything of the target. */
   public RestoreReport run() {
-    return run(0, /* acceptsDamage= */ false);
+    return run(0);
+  }
+
+  /** A restore of everything also raises the revision by this much, and compacts the history. */
+  @Internal
+  public RestoreReport run(long revisionBump) {
+    return run(revisionBump, /* acceptsDamage= */ false);
   }
 
   /**

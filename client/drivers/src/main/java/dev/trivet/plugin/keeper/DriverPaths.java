@@ -1,5 +1,6 @@
 package dev.trivet.plugin.keeper;
 
+import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,14 @@ public record DriverPaths(Path socket, Path mounts) {
   @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Path workloadsFile() {
     return stateDirectory().resolve(".workloads");
+  }
+
+  /** No longer used: the driver reports the server's services to the cluster itself. */
+  @Internal
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
+  public Path surveyFile() {
+    return stateDirectory().resolve(".survey");
   }
 
   /** Only root may enter it, because it holds session ids and leads to the FUSE descriptors. */
