@@ -65,7 +65,8 @@ final class EntryLeases {
   private final LongSupplier nanoTime;
   private final RecentInodes changedByOthers;
   private final RecentInodes volatileDirectories;
-  private final VolatileTrees volatileTrees;
+  private final VolatileTrees treesWithRemovals;
+  private final VolatileTrees treesWithCreations;
   private final MissingNames missingNames;
 
   /** On whatever was looked up while the mount was alone, missing names included. */
@@ -98,7 +99,8 @@ final class EntryLeases {
     this.changedByOthers = new RecentInodes(nanoTime);
     this.volatileDirectories = new RecentInodes(nanoTime);
     this.anyName.endNanos = nanoTime.getAsLong();
-    this.volatileTrees = new VolatileTrees(cache::pathOf, nanoTime);
+    this.treesWithRemovals = new VolatileTrees(cache::pathOf, nanoTime);
+    this.treesWithCreations = new VolatileTrees(cache::pathOf, nanoTime);
     this.missingNames = new MissingNames(nanoTime);
     LockOrder.register(LockRank.FRONT_END, this);
   }
@@ -113,8 +115,9 @@ final class EntryLeases {
     }
     // Most lookups are those of the directories in a path, which seldom change.
     boolean isDirectory = found != null && Modes.isDirectory(found);
+    VolatileTrees trees = found == null ? treesWithCreations : treesWithRemovals;
     if (volatileDirectories.contains(parent, VOLATILE)
-        || (!isDirectory && volatileTrees.contains(parent))) {
+        || (!isDirectory && trees.contains(parent))) {
       return false;
     }
     if (found == null) {
@@ -249,10 +252,12 @@ final class EntryLeases {
       }
       if (awaitLease(change.getPosition(), name, present)) {
         volatileDirectories.addAll(List.of(parent));
+        treesWithRemovals.delayed(parent);
       }
       if (awaitLease(change.getPosition(), name, absent)) {
         // This also keeps the lease from being renewed.
         missingNames.delayed(parent);
+        treesWithCreations.delayed(parent);
       }
     }
   }
@@ -271,7 +276,6 @@ final class EntryLeases {
       return false;
     }
     held.hold(position, name, () -> isOver(lease));
-    volatileTrees.delayed(name.getParent());
     delayedChanges += position == lastDelayed ? 0 : 1;
     lastDelayed = position;
     return true;
