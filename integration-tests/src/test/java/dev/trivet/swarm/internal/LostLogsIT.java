@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * their state, as those of every release do.
  */
 @Tag("long")
+@Tag("exclusive")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class LostLogsIT {
   private static final String HEARTBEAT =

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * Three Docker daemons of swarm-lab, and a cluster in this JVM. In place of a node, the image runs
  * busybox, which logs its starts and stops in the data directory and forwards clients to that
  * cluster. So the operations meet a real swarm and a real cluster, but stopping a service stops no
- * member.
+ * member. Its addresses are fixed, so its tests need the tag {@code exclusive}.
  */
 final class StandInSwarm {
   static final List<String> ADDRESSES = List.of("10.69.0.1", "10.69.0.2", "10.69.0.3");

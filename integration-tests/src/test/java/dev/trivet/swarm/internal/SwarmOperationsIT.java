@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * each other.
  */
 @Tag("long")
+@Tag("exclusive")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class SwarmOperationsIT {
   private static final String DISK = "/srv/data disk";
