@@ -11,6 +11,9 @@ foreach (range(101, 130) as $id) {
     wp_insert_post(['import_id' => $id, 'post_author' => 1, 'post_status' => 'publish', 'post_title' => "Post $id", 'post_content' => $content]);
 }
 
+// This creates the month's directory. Of several uploads that all try to, WordPress fails all but one.
+wp_upload_dir();
+
 mt_srand(1);
 $photo = imagecreatetruecolor(640, 480);
 for ($i = 0; $i < 3000; $i++) {
