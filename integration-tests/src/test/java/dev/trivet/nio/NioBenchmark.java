@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the same Java calls through the provider and through a FUSE mount, on three local nodes.
- * It needs root, and runs only when it is named: see {@code docs/reference/benchmarks.md}.
+ * It needs root, and runs only when it is named: see {@code docs/design/benchmarking.md}.
  *
  * <p>The program has a heap of 64 MiB. It reads in a new session or mount, so from the cluster.
  */
