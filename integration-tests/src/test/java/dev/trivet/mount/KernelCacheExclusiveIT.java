@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The kernel of an exclusive mount keeps its cache, which hides no change and no fence. */
 @Tag("system")
@@ -147,7 +148,50 @@ final class KernelCacheExclusiveIT extends KernelMounts {
   }
 
   @Test
-  void attributesThatAChangeHasOvertakenAreNotCached() throws Exception {
+  void changingADirectoryAgainTakesNoMoreGetattrThanTheKernelItselfNeeds() throws Exception {
+    // Older kernels forget a directory's mode at each change, and newer ones keep it. A shared
+    // mount that is alone does not notify its kernel, so it shows what this one does.
+    long needed = getattrsOfFilling(node.newSharedVolume(0));
+
+    assertThat(getattrsOfFilling(newVolume())).isLessThan(needed + 100);
+  }
+
+  private long getattrsOfFilling(String volume) throws Exception {
+    RequestCounts requests = new RequestCounts();
+    String script =
+        """
+        os.mkdir('d')
+        for n in range(200): os.close(os.open(f'd/{n}', os.O_CREAT | os.O_WRONLY))
+        """;
+    var _ = run(mount(volume, requests), script);
+    return requests.of(Opcode.GETATTR);
+  }
+
+  @Test
+  void eachAttributeOfADirectoryFollowsRepeatedChanges() throws Exception {
+    String script =
+        """
+        import ctypes, struct
+        def field(mask, offset, layout):
+            result = ctypes.create_string_buffer(256)
+            assert ctypes.CDLL(None).statx(-100, b'd', 0, mask, result) == 0
+            return struct.unpack_from(layout, result, offset)
+        links, ctime, mtime = (4, 16, 'I'), (0x80, 96, 'qI'), (0x40, 112, 'qI')
+        os.makedirs('d/first')
+        for attribute in links, ctime, mtime:
+            for change in (lambda: os.mkdir('d/a'), lambda: os.rename('d/a', 'a'),
+                           lambda: os.rename('a', 'd/a'), lambda: os.rmdir('d/a')):
+                before = field(*attribute); time.sleep(0.002); change()
+                assert field(*attribute) != before, attribute
+        print(os.stat('d').st_nlink)
+        """;
+
+    assertThat(run(mount(newVolume()), script)).isEqualTo("3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "os.mkdir('d/earlier'); os.rmdir('d/earlier')"})
+  void attributesThatAChangeHasOvertakenAreNotCached(String earlierChanges) throws Exception {
     AtomicBoolean holdsNext = new AtomicBoolean();
     CompletableFuture<Void> held = new CompletableFuture<>();
     CompletableFuture<Void> overtaken = new CompletableFuture<>();
@@ -165,14 +209,17 @@ final class KernelCacheExclusiveIT extends KernelMounts {
         """
         import ctypes
         AT_FDCWD, AT_STATX_FORCE_SYNC, STATX_NLINK = -100, 0x2000, 4
-        os.mkdir('d'); os.stat('d')
+        os.mkdir('d')
+        %s
+        os.stat('d')
         arguments = AT_FDCWD, b'd', AT_STATX_FORCE_SYNC, STATX_NLINK, ctypes.create_string_buffer(256)
         slow = threading.Thread(target=ctypes.CDLL(None).statx, args=arguments)
         print('ready'); input()
         slow.start(); input()
         os.mkdir('d/child'); print('made')
         slow.join(); print(os.stat('d').st_nlink)
-        """;
+        """
+            .formatted(earlierChanges);
     Process program = startReady(mount(newVolume(), gate), script);
 
     try {

@@ -4,6 +4,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.posix.Modes;
@@ -31,15 +32,38 @@ public final class OwnChanges {
 
   private final KernelChannel kernel;
   private final OutdatedNames outdated;
+  private final DirectoryAttributes directories = new DirectoryAttributes();
 
   public OwnChanges(KernelChannel kernel, OutdatedNames outdated) {
     this.kernel = kernel;
     this.outdated = outdated;
   }
 
+  /** Must be called before any request is handled; the result is for {@link #responding}. */
+  public long count() {
+    return directories.begin();
+  }
+
+  /** A successful response is about to be sent. Voids the attributes that may be outdated. */
+  public void responding(long count, Request request) {
+    switch (request.opcode()) {
+      case Opcode.GETATTR, Opcode.STATX, Opcode.SETATTR ->
+          responding(count, request.node(), request.pid());
+      case Opcode.LOOKUP, Opcode.READDIRPLUS ->
+          SentEntry.allIn(request).forEach(each -> responding(count, each.inode(), request.pid()));
+      default -> {}
+    }
+  }
+
+  private void responding(long count, long inode, int thread) {
+    if (directories.responding(count, inode, thread)) {
+      kernel.dropAttributes(inode);
+    }
+  }
+
   /** Must be called before a request that {@link Opcode#isChange} is handled. May block. */
   public Change begin(FileSystem files, Request request) {
-    Change change = new Change(files);
+    Change change = new Change(files, request.pid());
     for (ChangedName name : ChangedName.allIn(request)) {
       change.add(name, files.lookup(name.parent(), name.name()));
     }
@@ -66,20 +90,23 @@ public final class OwnChanges {
   /** What one request may change. Confined to its thread. */
   public final class Change {
     private final FileSystem files;
+    private final int thread;
     private final List<Name> names = new ArrayList<>(2);
-    private final List<Long> inodes = new ArrayList<>(4);
+    private final List<Long> parents = new ArrayList<>(2);
+    private final List<Long> inodes = new ArrayList<>(2);
 
     /** Whether a successful response has the effect of a notification. */
     private boolean isKnownToKernel;
 
-    private Change(FileSystem files) {
+    private Change(FileSystem files, int thread) {
       this.files = files;
+      this.thread = thread;
     }
 
     private void add(ChangedName name, @Nullable Attributes before) {
       names.add(new Name(name, before));
-      if (!inodes.contains(name.parent())) {
-        inodes.add(name.parent());
+      if (!parents.contains(name.parent())) {
+        parents.add(name.parent());
       }
       if (before != null) {
         inodes.add(before.getInode());
@@ -88,10 +115,15 @@ public final class OwnChanges {
 
     /** The change is made, and its response is about to be sent. */
     public void made() {
+      for (long parent : parents) {
+        if (directories.changed(parent, thread)) {
+          kernel.dropAttributes(parent);
+        }
+      }
       if (!isKnownToKernel) {
         inodes.forEach(kernel::dropAttributes);
       }
-      if (names.size() == 2 && names.get(0).name().parent() != names.get(1).name().parent()) {
+      if (parents.size() == 2) {
         names.forEach(this::dropListingOfMoved);
       }
     }
@@ -107,6 +139,7 @@ public final class OwnChanges {
     public void failed() {
       List<ChangedName> changed = names.stream().filter(this::hasChanged).map(Name::name).toList();
       if (names.isEmpty() || !changed.isEmpty()) {
+        parents.forEach(kernel::dropAttributes);
         inodes.forEach(kernel::dropAttributes);
       }
       changed.forEach(outdated::add);

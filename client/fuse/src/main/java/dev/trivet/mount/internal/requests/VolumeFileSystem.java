@@ -169,6 +169,8 @@ public final class VolumeFileSystem implements RequestHandler {
   private void respond(FileSystem files, Request request, boolean hasMappedPages) {
     EntryAttributes guard = guardOf(request);
     long begun = guard == null ? 0 : guard.begin();
+    ExclusiveCache exclusive = cache;
+    long changeCount = exclusive == null ? 0 : exclusive.changes().count();
     OwnChanges.Change change = null;
     int errno;
     try {
@@ -195,6 +197,9 @@ public final class VolumeFileSystem implements RequestHandler {
     }
     if (errno == 0 && change != null) {
       change.made();
+    }
+    if (errno == 0 && exclusive != null) {
+      exclusive.changes().responding(changeCount, request);
     }
     // EIO makes no claim about the volume that could be stale.
     boolean needsSession =
