@@ -16,7 +16,6 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.docker.internal.api.Task;
-import dev.trivet.upgrade.PublicTypes;
 import java.util.Map;
 import java.util.Set;
 import org.slf4j.Marker;
@@ -26,7 +25,7 @@ import org.slf4j.Marker;
     packages = "dev.trivet",
     importOptions = {ImportOption.DoNotIncludeTests.class, ArchitectureTest.Handwritten.class})
 final class ArchitectureTest {
-  private static final int MAX_CLASSES_PER_PACKAGE = 34;
+  private static final int MAX_CLASSES_PER_PACKAGE = 42;
 
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
@@ -103,13 +102,11 @@ final class ArchitectureTest {
                               .isEquivalentTo(Marker.class)))
           .because("scripts depend on event ids, which must survive a change of class or wording");
 
-  /** Released types do not count, because they cannot move. */
   @ArchTest
   static void packagesStaySmall(JavaClasses classes) {
     Map<String, Long> sizes =
         classes.stream()
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-            .filter(type -> !PublicTypes.isReleased(type.getName()))
             .collect(groupingBy(JavaClass::getPackageName, counting()));
 
     assertThat(sizes.entrySet())

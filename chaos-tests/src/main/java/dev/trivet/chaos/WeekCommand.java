@@ -12,7 +12,6 @@ import dev.trivet.chaos.internal.week.Plan;
 import dev.trivet.chaos.internal.week.Step;
 import dev.trivet.chaos.internal.week.Week;
 import dev.trivet.chaos.report.HtmlReport;
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +35,6 @@ import picocli.CommandLine.Option;
     description =
         "Install Trivet on the swarm lab, and run a seeded sequence of operations and faults.",
     footer = {"", "Exit code 0 if all invariants held, 7 otherwise."})
-@Internal
 public final class WeekCommand implements Callable<Integer> {
   private static final int BROKEN = 7;
 

@@ -31,39 +31,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Programs compiled against a release's jars must link against today's. Unlike {@link
- * PublicTypesTest}, this builds the releases, and so compares every method of the generated
- * classes.
- */
+/** Programs that use the documented API of 0.6.0 must link against today's jars. */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ApiCompatibilityIT {
-  private static final Pattern ALL_JARS = Pattern.compile("trivet-.*");
-
-  /** The server's classes are compatible from 0.3.0 on. */
-  private static final Pattern CLIENT_JARS = Pattern.compile("trivet-(?!server-|app-).*");
+  /** The table of the Java client's page. */
+  private static final Pattern API =
+      Pattern.compile(
+          "dev\\.trivet\\.(?!.*internal\\.)((client|locks|errors|nio|proto)\\..*"
+              + "|mount\\.(VolumeMount|Unmount|WriteBudget|kernel\\.MountOptions)(\\$.*)?)");
 
   @TempDir private Path directory;
 
-  /** A method of its own, so that it can run without building the earlier releases. */
+  /** Classes can move between jars, so the jars are compared as one set. */
   @Test
-  void theLatestReleaseIsBinaryCompatible() throws Exception {
-    assertCompatible(Release.V0_5, ALL_JARS);
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = "V0_5", mode = EnumSource.Mode.EXCLUDE)
-  void theEarlierReleasesAreBinaryCompatible(Release release) throws Exception {
-    assertCompatible(release, release.compareTo(Release.V0_3) < 0 ? CLIENT_JARS : ALL_JARS);
-  }
-
-  /** Classes have moved between jars, so the jars are compared as one set. */
-  private void assertCompatible(Release release, Pattern promised) throws Exception {
-    List<Path> released = jars(Version.releasedLibraries(release, directory));
+  void theDocumentedApiIsBinaryCompatible() throws Exception {
+    List<Path> released = jars(Version.releasedLibraries(Release.V0_6, directory));
     List<Path> current =
         jars(Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib")));
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -75,7 +59,7 @@ final class ApiCompatibilityIT {
 
     List<JApiClass> classes =
         new JarArchiveComparator(options)
-            .compare(archives(released, promised), archives(current, ALL_JARS));
+            .compare(archives(released), archives(current));
 
     assertThat(classes)
         .extracting(JApiClass::getFullyQualifiedName)
@@ -150,10 +134,8 @@ final class ApiCompatibilityIT {
     return new URLClassLoader(locations.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
   }
 
-  /** The lists name a generated class only if it is a message, an enum or a service. */
   private static boolean isPromised(String name) {
-    return PublicTypes.isReleased(name)
-        || (name.startsWith("dev.trivet.proto.") && !name.contains(".internal."));
+    return API.matcher(name).matches();
   }
 
   private static String report(List<JApiClass> broken) {
@@ -168,9 +150,9 @@ final class ApiCompatibilityIT {
     }
   }
 
-  private static List<JApiCmpArchive> archives(List<Path> jars, Pattern names) {
+  private static List<JApiCmpArchive> archives(List<Path> jars) {
     return jars.stream()
-        .filter(jar -> names.matcher(jar.getFileName().toString()).matches())
+        .filter(jar -> jar.getFileName().toString().startsWith("trivet-"))
         .map(jar -> new JApiCmpArchive(jar.toFile(), "n.a."))
         .toList();
   }

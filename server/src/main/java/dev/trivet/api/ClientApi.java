@@ -68,7 +68,6 @@ import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.internal.Internal;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.lessor.internal.locks.LeaderLocks;
 import dev.trivet.lessor.internal.locks.LockDecisions;
@@ -104,7 +103,7 @@ import java.util.function.Supplier;
  */
 public final class ClientApi implements AutoCloseable {
   /** Shorter than etcd's ten minutes, which is longer than many clusters retain their history. */
-  @Internal public static final Duration WATCH_IDLE = Duration.ofMinutes(1);
+  public static final Duration WATCH_IDLE = Duration.ofMinutes(1);
 
   private final Served served;
   private final FrameRouter frames;
@@ -197,7 +196,6 @@ public final class ClientApi implements AutoCloseable {
    *
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    */
-  @Internal
   public static ClientApi open(
       Floors floors, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
     KnownLeader leader = new KnownLeader(floors.log());

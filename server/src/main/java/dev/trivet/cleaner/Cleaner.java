@@ -5,7 +5,6 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.placement.Room;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -193,7 +192,6 @@ public final class Cleaner {
    *
    * @throws TrivetException with the code of the last attempt's failure
    */
-  @Internal
   public void requireNothingStuck() {
     ErrorCode cause = rewritingFailures > 1 ? rewritingFailure : schedule.lastingFailure();
     if (cause != null) {

@@ -2,7 +2,6 @@ package dev.trivet.duties;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Steps run one at a time, on a thread that has the duty's name.
  */
-@Internal
 public final class Duty implements AutoCloseable {
   /** A step after which the duty pauses for its interval. */
   @FunctionalInterface

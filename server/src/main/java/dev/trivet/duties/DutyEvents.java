@@ -2,7 +2,6 @@ package dev.trivet.duties;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
 import org.slf4j.Marker;
 
 /**
@@ -12,7 +11,6 @@ import org.slf4j.Marker;
  * @param failed a warning, for a failure of this node
  * @param postponed for a failure that is expected while the cluster is unavailable or full
  */
-@Internal
 public record DutyEvents(Marker failed, Marker postponed, Marker recovered) {
   public static final DutyEvents DEFAULT =
       new DutyEvents(

@@ -1,6 +1,5 @@
 package dev.trivet.duties;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.proto.api.DutyStatus;
 import java.time.InstantSource;
@@ -19,7 +18,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. No method waits for a step.
  */
-@Internal
 public final class DutyRunner {
   private static final Logger LOG = LoggerFactory.getLogger(DutyRunner.class);
 

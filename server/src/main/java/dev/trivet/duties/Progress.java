@@ -1,11 +1,9 @@
 package dev.trivet.duties;
 
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Lets a long step show that it is not stalled. Thread-safe, and cheap enough for inner loops. */
-@Internal
 public final class Progress {
   private final AtomicLong count = new AtomicLong();
   private volatile Duration allowance = Duration.ZERO;

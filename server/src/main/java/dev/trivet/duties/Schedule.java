@@ -1,7 +1,6 @@
 package dev.trivet.duties;
 
 import com.google.common.collect.Comparators;
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 
 /**
@@ -12,7 +11,6 @@ import java.time.Duration;
  * @param firstBackoff the pause after a failure, which doubles with each further one
  * @param limit for how long the duty may stall or fail before it is overdue
  */
-@Internal
 public record Schedule(
     Duration interval,
     Duration firstPause,

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.internal.ByteRanges;
-import dev.trivet.internal.Internal;
 import dev.trivet.internal.LostRanges;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
@@ -61,7 +60,6 @@ public interface ExtentStorage {
    * The space of the fullest reachable member, which limits background work that writes on all
    * members; null if there is only this node's. Waits for the members' responses.
    */
-  @Internal
   default @Nullable Room fullestRoom() {
     return null;
   }
@@ -70,13 +68,11 @@ public interface ExtentStorage {
    * The extents of which a reachable member has set a damaged copy aside, up to a limit. Asks the
    * members.
    */
-  @Internal
   default Set<ExtentId> damaged() {
     return Set.of();
   }
 
   /** Reads a whole extent, and returns the bytes of which no member has an intact copy. */
-  @Internal
   default ByteRanges lostRanges(ExtentId id, long sizeBytes) {
     return LostRanges.find(
         sizeBytes,
@@ -172,7 +168,6 @@ public interface ExtentStorage {
    * @throws dev.trivet.errors.TrivetException {@code UNREACHABLE} if none does, and another member
    *     did not respond
    */
-  @Internal
   default boolean isAnyStored(List<ExtentId> ids) {
     return !sizes(Set.copyOf(ids)).isEmpty();
   }

@@ -11,7 +11,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
@@ -138,7 +137,6 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -1,7 +1,6 @@
 package dev.trivet.extents;
 
 import dev.trivet.extents.internal.io.Crc64Nvme;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.util.zip.CRC32C;
  * Writes small extents into a directory that no node has open, for tools that build a data
  * directory. It syncs no file, so the caller must sync the file system. Thread-safe.
  */
-@Internal
 public final class OfflineExtents {
   private final ExtentDirectory files;
 

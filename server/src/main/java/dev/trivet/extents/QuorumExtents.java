@@ -11,7 +11,6 @@ import dev.trivet.extents.internal.quorum.FramedDestination;
 import dev.trivet.extents.internal.quorum.QuorumWrite;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.extents.placement.Room;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.peer.internal.frames.BufferQuota;
@@ -294,13 +293,11 @@ public final class QuorumExtents implements ExtentStorage {
     return placement.clusterRoom();
   }
 
-  @Internal
   @Override
   public Room fullestRoom() {
     return placement.fullestRoom();
   }
 
-  @Internal
   @Override
   public Set<ExtentId> damaged() {
     Set<ExtentId> damaged = new HashSet<>(placement.damagedElsewhere());
@@ -318,7 +315,6 @@ public final class QuorumExtents implements ExtentStorage {
     return sizes;
   }
 
-  @Internal
   @Override
   public boolean isAnyStored(List<ExtentId> ids) {
     return new ExtentLocator(local, placement).isAnyStored(ids);

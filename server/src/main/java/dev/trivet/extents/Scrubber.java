@@ -9,7 +9,6 @@ import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.state.entry.ExtentId;
 import java.time.Duration;
@@ -125,7 +124,6 @@ public final class Scrubber implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

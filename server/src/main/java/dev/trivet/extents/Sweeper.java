@@ -10,7 +10,6 @@ import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.backup.BackupRuns;
@@ -154,7 +153,6 @@ public final class Sweeper implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(garbageDuty);
     runner.start(orphanDuty);

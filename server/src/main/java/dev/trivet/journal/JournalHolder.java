@@ -5,7 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalPosition;
 import dev.trivet.proto.journal.JournalRecord;
@@ -193,7 +192,6 @@ public final class JournalHolder {
   }
 
   /** Has {@link #wipe} overwrite all records that exist now, once they are applied. */
-  @Internal
   public void beginWipe() {
     pool.markAllStale();
     for (HeldEpoch epoch : epochs.values()) {
@@ -204,7 +202,6 @@ public final class JournalHolder {
   }
 
   /** Returns whether no record from before {@link #beginWipe} is left. */
-  @Internal
   public boolean wipe() throws IOException {
     int count = segments.manifest().getCount();
     if (!isStarted) {

@@ -10,7 +10,6 @@ import dev.trivet.duties.Schedule;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.log.Command;
@@ -142,7 +141,6 @@ public final class Lessor implements AppliedListener, AutoCloseable {
     start(replicated, DutyRunner.standalone());
   }
 
-  @Internal
   public void start(CommandLog replicated, DutyRunner runner) {
     runner.start(follow(replicated));
   }

@@ -10,7 +10,6 @@ import dev.trivet.api.s3.S3Port;
 import dev.trivet.api.scrub.ScrubService;
 import dev.trivet.api.volumes.JournalAppends;
 import dev.trivet.frames.Frames;
-import dev.trivet.internal.Internal;
 import dev.trivet.replicate.server.Replica;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +18,6 @@ import java.time.InstantSource;
 import java.util.function.UnaryOperator;
 
 /** The services for clients, and their ports. */
-@Internal
 public final class ApiLayer {
   private final NodeContext node;
   private final NodeOptions options;

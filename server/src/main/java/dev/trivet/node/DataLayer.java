@@ -6,7 +6,6 @@ import dev.trivet.extents.ExtentService;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.QuorumExtents;
 import dev.trivet.extents.Scrubber;
-import dev.trivet.internal.Internal;
 import dev.trivet.journal.SegmentFiles;
 import dev.trivet.replicate.server.Replica;
 import java.io.IOException;
@@ -20,7 +19,6 @@ import java.util.function.BooleanSupplier;
  * @param scrubber not started
  * @param journals not started
  */
-@Internal
 public record DataLayer(
     QuorumExtents extents,
     ExtentService extentService,

@@ -7,7 +7,6 @@ import dev.trivet.duties.DutyEvents;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.internal.Internal;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.HolderService;
 import dev.trivet.journal.JournalHolder;
@@ -72,7 +71,6 @@ public final class JournalDuties implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -5,7 +5,6 @@ import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.extents.moves.PartitionMoves;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.List;
 
@@ -36,7 +35,6 @@ public final class MoveDuties implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     placement.refresh();
     duties.forEach(runner::start);

@@ -1,7 +1,6 @@
 package dev.trivet.node;
 
 import dev.trivet.duties.DutyRunner;
-import dev.trivet.internal.Internal;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
@@ -12,7 +11,6 @@ import java.util.function.Consumer;
  * What all layers of one node are built with. It owns their parts, and closes them in reverse
  * order.
  */
-@Internal
 public final class NodeContext implements AutoCloseable {
   private final Path folder;
   private final Identity identity;

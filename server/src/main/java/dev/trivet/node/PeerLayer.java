@@ -5,7 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.grpc.PortCredentials;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.replicate.server.Replica;
 import io.grpc.BindableService;
@@ -20,7 +19,6 @@ import org.slf4j.LoggerFactory;
  *
  * @param report its status, for itself and the others
  */
-@Internal
 public record PeerLayer(
     StorageLayer storage,
     ReplicationLayer replication,

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.lessor.internal.locks.LeaderLocks;
 import dev.trivet.lessor.internal.locks.LockForwarding;
@@ -18,7 +17,6 @@ import java.util.List;
 /**
  * A node's replica of the log, and the watches, leases and file locks that follow what it applies.
  */
-@Internal
 public record ReplicationLayer(
     Replica replica,
     PendingJoins pendingJoins,

@@ -7,7 +7,6 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
@@ -45,7 +44,6 @@ import org.slf4j.LoggerFactory;
  * <p>A request is a file with the password's hash. The node takes it by deleting it, commits the
  * change, and writes its response to a file that is named after the hash's random salt.
  */
-@Internal
 public final class RootPasswordReset {
   private static final Logger LOG = LoggerFactory.getLogger(RootPasswordReset.class);
   private static final String ROOT = "root";

@@ -4,7 +4,6 @@ import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.MissingFetcher;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.internal.Internal;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.state.StateMachine;
@@ -18,7 +17,6 @@ import java.io.IOException;
  *
  * @param fetcher not started
  */
-@Internal
 public record StorageLayer(
     Store store,
     DiskSpace disk,

@@ -1,7 +1,6 @@
 package dev.trivet.peer;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.internal.frames.FrameConnections;
 import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.peer.tls.Certificates;
@@ -59,7 +58,6 @@ public final class PeerServer implements AutoCloseable {
    * @param negotiation returns credentials that add TLS and tell frames from gRPC; the caller
    *     supplies it because only one package may use gRPC's internal API
    */
-  @Internal
   public record Framed(
       Supplier<FrameService.Requests> connections,
       BiFunction<FrameConnections, PeerTrust, ServerCredentials> negotiation) {}

@@ -1,6 +1,5 @@
 package dev.trivet.replicate;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 
 /**
@@ -10,7 +9,6 @@ import java.io.IOException;
  * <p>Ratis closes a segment only when it is full, and purges it only when more entries follow. So
  * the caller must add what {@link #advance} asks for. Confined to one thread.
  */
-@Internal
 public interface LogPurge {
   /** What must happen next. */
   enum Need {

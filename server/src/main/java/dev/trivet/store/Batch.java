@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.store.MergedCursor.ChangedRows;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +60,6 @@ public final class Batch implements Rows {
   }
 
   /** Is told of each write, including those of a rollback. It must not use the batch. */
-  @Internal
   public interface Observer {
     /** A null value means that the row is absent. Only a hashed table's old values are exact. */
     void written(Table table, byte[] key, byte @Nullable [] before, byte @Nullable [] now);

@@ -1,7 +1,6 @@
 package dev.trivet.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.internal.Internal;
 import java.security.SecureRandom;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -20,7 +19,6 @@ import java.util.concurrent.atomic.AtomicLongArray;
  *
  * <p>Invariant: a change is noted before any view shows it. Thread-safe, with one writer.
  */
-@Internal
 public final class ChangeTracker {
   /** A volume's id, and all but the last two bytes of an inode's or content's number. */
   public static final int RANGE_BYTES = 2 * Long.BYTES - 2;

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import dev.trivet.internal.Internal;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -10,7 +9,6 @@ import org.jspecify.annotations.Nullable;
  * A 64-bit hash of one row. The state hash is the sum of all row hashes, so it can be updated
  * incrementally and does not depend on the order of changes. It detects accidents, not attacks.
  */
-@Internal
 public final class RowHash {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);

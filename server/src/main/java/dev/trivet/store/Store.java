@@ -3,7 +3,6 @@ package dev.trivet.store;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.store.internal.counts.RowCounts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -250,7 +249,6 @@ public final class Store implements AutoCloseable {
    * The most deleted rows that the scans of one log entry or one view have stepped over. It is 0
    * unless assertions are enabled.
    */
-  @Internal
   public long mostTombstonesVisited() {
     return open.mostTombstonesVisited();
   }
@@ -271,7 +269,6 @@ public final class Store implements AutoCloseable {
   }
 
   /** Call it while a view is open: the result then belongs to that view's tables. */
-  @Internal
   public ChangeTracker changes() {
     return changes;
   }
@@ -355,7 +352,6 @@ public final class Store implements AutoCloseable {
   }
 
   /** The result of {@link #purgeContent}. */
-  @Internal
   public enum Purge {
     DONE,
     /** An old view stayed open, or the tables are about to be replaced or closed. */
@@ -369,7 +365,6 @@ public final class Store implements AutoCloseable {
    *
    * @param spareBytes how much may be written
    */
-  @Internal
   public Purge purgeContent(long spareBytes) {
     views.acquire();
     try {

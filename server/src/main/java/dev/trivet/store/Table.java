@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import dev.trivet.internal.Internal;
 
 /**
  * Every table of a node. The identifier is part of the state hash and the name is the column
@@ -104,7 +103,6 @@ public enum Table {
   /** The chunks that a standby holds, and the rows of its next update. From feature level 7 on. */
   STANDBY(111, "standby", Kind.REPLICATED),
   /** What the agent on each server of a swarm has reported. From feature level 8 on. */
-  @Internal
   SERVER_REPORT(99, "server-report", Kind.REPLICATED),
   /** User name to password and roles. */
   AUTH_USER(34, "auth-user", Kind.REPLICATED),

@@ -1,6 +1,5 @@
 package dev.trivet.watch;
 
-import dev.trivet.internal.Internal;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +25,6 @@ public final class MountSignals {
   /**
    * Is told of one volume's events. Its methods may run on the apply thread, and must not block.
    */
-  @Internal
   public interface Listener {
     void changed();
 
@@ -61,7 +59,6 @@ public final class MountSignals {
   }
 
   /** Adds a listener, and returns what removes it. */
-  @Internal
   public Runnable listen(long volume, Listener listener) {
     listeners.merge(
         volume,
@@ -83,7 +80,6 @@ public final class MountSignals {
   }
 
   /** As {@link #changed}, for an acknowledgement that is not in the log. */
-  @Internal
   public void acknowledged(long volume) {
     wakeRequests(volume);
     listeners.getOrDefault(volume, List.of()).forEach(Listener::acknowledged);

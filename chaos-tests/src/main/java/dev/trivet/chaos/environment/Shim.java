@@ -1,6 +1,5 @@
 package dev.trivet.chaos.environment;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -92,7 +91,6 @@ public final class Shim {
   public record Counted(long calls, long bitten) {}
 
   /** Compiles the shim once for a run's directory. */
-  @Internal
   public static Path compile(Path folder) throws IOException {
     Path source = folder.resolve("node-shim.c");
     Path library = folder.resolve("node-shim.so");

@@ -6,7 +6,6 @@ import com.google.common.io.CountingInputStream;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.localio.internal.DiskMap;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * cannot list names in any encoding, nor read holes and ACLs. Confined to one thread, except for
  * {@link #readBytes}.
  */
-@Internal
 public final class DirectoryMirror implements AutoCloseable {
   /** A store into a mapping sets the change time only if its page was clean, hence the sync. */
   private static final String LIST =

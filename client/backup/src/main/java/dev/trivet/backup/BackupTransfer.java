@@ -21,7 +21,6 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupPart;
@@ -120,7 +119,6 @@ public final class BackupTransfer {
    * @param isOffsite the repository outlives the cluster's servers, wherever it seems to be
    * @param definitions reads what the backup holds besides the data
    */
-  @Internal
   public static BackupSummary run(
       TrivetClient client,
       Storage storage,

@@ -10,7 +10,6 @@ import dev.trivet.backup.internal.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
@@ -31,7 +30,6 @@ import java.util.function.Consumer;
  * needs no cluster. A first pass looks for conflicts, so that nothing is written if there is one.
  * What the backup lacks is left out, and named in the report.
  */
-@Internal
 public final class LocalExport implements AutoCloseable {
   private final Repository repository;
   private final SavedIndex index;

@@ -11,7 +11,6 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.localio.internal.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
@@ -111,7 +110,6 @@ public final class PathRestore implements AutoCloseable {
   }
 
   /** Whether the paths, which the backup must have, may hold anything but directories. */
-  @Internal
   public boolean hasFilesIn(BackupSummary backup) {
     try (SavedVolume volume = volumeOf(backup)) {
       AtomicBoolean hasFiles = new AtomicBoolean();

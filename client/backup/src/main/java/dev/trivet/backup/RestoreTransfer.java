@@ -12,7 +12,6 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.CancelRestore;
 import dev.trivet.proto.backup.RestoreJob;
@@ -88,7 +87,6 @@ public final class RestoreTransfer {
   }
 
   /** A restore of everything also raises the revision by this much, and compacts the history. */
-  @Internal
   public RestoreReport run(long revisionBump) {
     return run(revisionBump, /* acceptsDamage= */ false);
   }
@@ -99,7 +97,6 @@ public final class RestoreTransfer {
    * @param revisionBump a restore of everything raises the revision by this much, and then compacts
    *     the history
    */
-  @Internal
   public RestoreReport runDespiteDamage(long revisionBump) {
     return Losses.requireAnything(run(revisionBump, /* acceptsDamage= */ true));
   }

@@ -34,7 +34,6 @@ import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
 import dev.trivet.cli.volume.VolumePluginCommand;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.settings.ArgumentFiles;
 import dev.trivet.settings.Settings;
 import java.security.Security;
@@ -202,7 +201,6 @@ public final class Cli {
   }
 
   /** The client's subcommand with this name, if it can run without the others; otherwise null. */
-  @Internal
   public static @Nullable Object standaloneCommand(String name) {
     return name.equals("completion") ? null : command(name);
   }

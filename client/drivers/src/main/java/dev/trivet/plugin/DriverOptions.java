@@ -8,7 +8,6 @@ import dev.trivet.client.internal.input.RootOptions;
 import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.files.RootDirectory;
 import dev.trivet.proto.log.DriverMountOptions;
@@ -62,9 +61,6 @@ public record DriverOptions(
 
   private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
 
-  @Internal
-  public DriverOptions {}
-
   /** Without the option for spares. */
   public DriverOptions(
       long quotaBytes,
@@ -76,12 +72,6 @@ public record DriverOptions(
       @Nullable RootDirectory root,
       Sharing sharing) {
     this(quotaBytes, durability, shared, mount, from, schedule, root, sharing, null);
-  }
-
-  @Internal
-  @Override
-  public @Nullable Boolean spares() {
-    return spares;
   }
 
   /** Without options for the root directory and the sharing mode. */

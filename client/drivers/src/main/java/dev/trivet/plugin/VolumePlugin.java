@@ -1,7 +1,6 @@
 package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.plugin.internal.failover.LostServers;
 import dev.trivet.plugin.internal.spares.Spares;
@@ -99,7 +98,6 @@ public final class VolumePlugin implements AutoCloseable {
    *
    * @param lostAfter how long a server of the swarm must be silent to count as lost
    */
-  @Internal
   public static VolumePlugin start(
       DriverPaths paths, TrivetClient client, Duration lostAfter, boolean takesOver)
       throws IOException {
@@ -141,25 +139,21 @@ public final class VolumePlugin implements AutoCloseable {
   }
 
   /** The driver's connection to the cluster. */
-  @Internal
   public Channel channel() {
     return client.channel();
   }
 
   /** The session of each open mount, by volume. */
-  @Internal
   public Map<String, Long> sessionIds() {
     return core.mounts().sessionIds();
   }
 
   /** The volumes for which a spare waits on this server. */
-  @Internal
   public List<String> awaitedVolumes() {
     return spares.awaitedVolumes();
   }
 
   /** Which servers of the swarm are lost. */
-  @Internal
   public LostServers lostServers() {
     return lostServers;
   }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.internal.ClientConfiguration;
@@ -123,13 +122,11 @@ public final class Installation {
   }
 
   /** With a port for S3, which is 0 for the default. */
-  @Internal
   public Installation(Session session, StackFiles files, Request request, int s3Port) {
     this(session, files, request, s3Port, RecoveryFile.getDefaultInstance());
   }
 
   /** A new cluster gets the secret and the CA of the file, as far as it has them. */
-  @Internal
   public Installation(
       Session session, StackFiles files, Request request, int s3Port, RecoveryFile predecessor) {
     this.predecessor = predecessor;

@@ -1,7 +1,6 @@
 package dev.trivet.swarm;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.internal.services.ServicesCheck;
@@ -103,7 +102,6 @@ public record StatusReport(
    *
    * @param services is not called if the cluster cannot check them
    */
-  @Internal
   public static StatusReport collect(Session opened, Consumer<ServicesCheck> services) {
     SwarmSession session = opened.internal();
     Deployment deployment = Deployment.require(session);

@@ -5,7 +5,6 @@ import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.RestoreRequest;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
@@ -113,7 +112,6 @@ public final class Snapshots {
   }
 
   /** The same, but also raises the revision by {@code revisionBump} and compacts the history. */
-  @Internal
   public SnapshotFile.About restore(Path file, long revisionBump, LongConsumer progress)
       throws IOException {
     SnapshotFile.About verified = SnapshotFile.verify(file);

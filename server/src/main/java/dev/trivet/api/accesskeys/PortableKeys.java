@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.RestoreStep;
@@ -22,7 +21,6 @@ import java.util.function.UnaryOperator;
  * backup only the repository's encryption protects them. A restore encrypts them again before they
  * reach the log.
  */
-@Internal
 public final class PortableKeys {
   private final UnaryOperator<AccessKeyRecord> portable;
   private final UnaryOperator<AccessKeyRecord> protect;

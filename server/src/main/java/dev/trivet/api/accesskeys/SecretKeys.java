@@ -2,7 +2,6 @@ package dev.trivet.api.accesskeys;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
@@ -90,7 +89,6 @@ public final class SecretKeys {
   }
 
   /** How many of the stored keys were created under another secret file. */
-  @Internal
   public long countUnusable(Rows rows) {
     return AccessKeyTable.all(rows).stream()
         .filter(key -> statusOf(key) == AccessKey.Status.WRONG_SECRET)

@@ -11,7 +11,6 @@ import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.internal.Internal;
 import dev.trivet.layout.LayoutProgress;
 import dev.trivet.layout.SizeCache;
 import dev.trivet.peer.Member;
@@ -131,13 +130,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   /** The same with all names, for the webhooks, which only root can set. */
-  @Internal
   public ClusterStatusResponse statusForRoot() {
     return statusFor(_ -> Viewer.ROOT);
   }
 
   /** Lets the verdict count the access keys that this node cannot use. */
-  @Internal
   public void checkAccessKeys(ToLongFunction<Rows> countUnusable) {
     unusableAccessKeys = countUnusable;
   }

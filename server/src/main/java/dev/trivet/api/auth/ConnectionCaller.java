@@ -1,7 +1,6 @@
 package dev.trivet.api.auth;
 
 import dev.trivet.api.port.grpc.CertificateName;
-import dev.trivet.internal.Internal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.ReadView;
@@ -79,7 +78,6 @@ public final class ConnectionCaller {
   }
 
   /** A context in which the methods of gRPC services act for this caller. */
-  @Internal
   public Context newContext() {
     return AuthInterceptor.contextOf(caller);
   }

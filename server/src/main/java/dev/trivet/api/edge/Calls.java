@@ -3,7 +3,6 @@ package dev.trivet.api.edge;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.Committed;
 import io.grpc.Context;
@@ -127,7 +126,6 @@ public final class Calls {
   }
 
   /** Starts the duty that makes {@link #limited} cheap, and returns what ends it. */
-  @Internal
   public static Runnable startTimeouts(DutyRunner runner) {
     return LIMIT.start(runner);
   }

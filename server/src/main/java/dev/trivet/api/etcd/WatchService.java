@@ -7,7 +7,6 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
@@ -73,7 +72,6 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

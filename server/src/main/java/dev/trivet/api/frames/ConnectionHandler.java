@@ -1,6 +1,5 @@
 package dev.trivet.api.frames;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.internal.frames.FrameService;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +8,6 @@ import org.jspecify.annotations.Nullable;
  * Handles frame types that keep state between the requests of one connection. Confined to its
  * thread.
  */
-@Internal
 public interface ConnectionHandler {
   /** As {@link FrameHandler#handle}. */
   ByteBuffer handle(int type, FrameCall call);

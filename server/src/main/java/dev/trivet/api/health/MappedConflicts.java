@@ -1,13 +1,11 @@
 package dev.trivet.api.health;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.log.VolumeRecord;
 import java.util.List;
 import java.util.function.Function;
 
 /** The verdict's findings about files that one mount has mapped while another wrote them. */
-@Internal
 public final class MappedConflicts {
   /** Further volumes appear when these are dismissed. */
   private static final int MAX_FINDINGS = 10;

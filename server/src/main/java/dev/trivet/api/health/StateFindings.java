@@ -1,7 +1,6 @@
 package dev.trivet.api.health;
 
 import dev.trivet.api.internal.services.SurvivalCheck;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.internal.services.ServicesCheck;
@@ -17,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The verdict's findings that follow from the stored rows, and not from the members' reports. */
-@Internal
 public final class StateFindings {
   private static final int BUCKETS_PER_PAGE = 1000;
 

@@ -1,6 +1,5 @@
 package dev.trivet.api.health;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.auth.StorageAccess;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param access null if the reader is root or has no user
  */
-@Internal
 public record Viewer(boolean isRoot, @Nullable StorageAccess access) {
   public static final Viewer ROOT = new Viewer(true, null);
 

@@ -1,6 +1,5 @@
 package dev.trivet.api.health;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import java.time.Duration;
@@ -8,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The verdict's findings about webhooks that fail or have dropped events. */
-@Internal
 public final class WebhookFindings {
   /** A receiver may restart without a finding. */
   private static final Duration GRACE = Duration.ofMinutes(5);

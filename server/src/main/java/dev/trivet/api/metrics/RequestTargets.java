@@ -1,6 +1,5 @@
 package dev.trivet.api.metrics;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CopyPartRequest;
 import dev.trivet.proto.api.DeleteBlobRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
@@ -34,7 +33,6 @@ import dev.trivet.store.StoreException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /** Finds the volume or bucket that a gRPC request reads or writes. */
-@Internal
 public final class RequestTargets {
   private static final int CACHED_SESSIONS = 4096;
 

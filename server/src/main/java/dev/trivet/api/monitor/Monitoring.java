@@ -17,7 +17,6 @@ import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.metrics.ProcessMetrics;
@@ -128,7 +127,6 @@ public final class Monitoring implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     audit.start();
     node.recent()

@@ -10,7 +10,6 @@ import dev.trivet.api.port.http.HttpRoutes;
 import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.ResponseBackpressure;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.NetworkLoops;
 import dev.trivet.peer.internal.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
@@ -182,7 +181,6 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /** The same, with a gate for TLS handshakes that the node's ports share. */
-  @Internal
   public void start(HandshakeGate gate) throws IOException {
     if (running != null) {
       throw new IllegalStateException("started already, at port " + port());

@@ -11,7 +11,6 @@ import dev.trivet.api.s3.call.Transfers;
 import dev.trivet.api.s3.http.HttpLimits;
 import dev.trivet.api.s3.http.HttpServer;
 import dev.trivet.api.s3.objects.BodyReceiver;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import java.io.IOException;
@@ -59,7 +58,6 @@ public final class S3Port implements AutoCloseable {
   }
 
   /** The same, with a gate for TLS handshakes that the node's ports share. */
-  @Internal
   public void start(InetSocketAddress address, HandshakeGate gate) throws IOException {
     Files.createDirectories(spoolDirectory);
     var _ = server.start(address, gate);

@@ -5,7 +5,6 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.erasure.ErasureCommand;
 import dev.trivet.proto.erasure.ErasureGrpc;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 
 /** Trivet's service Erasure. Methods block. */
-@Internal
 public final class ErasureService extends ErasureGrpc.ErasureImplBase {
   private static final int PAGE = 500;
 

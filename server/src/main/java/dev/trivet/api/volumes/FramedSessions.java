@@ -13,7 +13,6 @@ import dev.trivet.api.metrics.RequestMetrics;
 import dev.trivet.api.metrics.RequestTargets;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.internal.SessionFrames;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.peer.internal.frames.FrameStream;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -38,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  * gRPC services, in the context of the connection's caller, so both have the same rules and checks.
  * Thread-safe.
  */
-@Internal
 public final class FramedSessions {
   /** Half of a port's framed connections. Further mounts use gRPC. */
   private static final int MAX_CONNECTIONS = 256;

@@ -10,7 +10,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.internal.io.Chunk;
 import dev.trivet.frames.internal.ExtentFrames;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.WriteExtentResponse;
 import io.grpc.Status;
 import java.nio.ByteBuffer;
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Receives the uploads of one client connection as {@link ExtentFrames}. Confined to its thread.
  */
-@Internal
 public final class FramedUploads implements ConnectionHandler {
   private final Function<Caller, ExtentUpload> uploads;
   private final FrameMetrics metrics;

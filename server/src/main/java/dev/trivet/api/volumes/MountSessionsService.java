@@ -2,7 +2,6 @@ package dev.trivet.api.volumes;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.internal.Internal;
 import dev.trivet.lessor.internal.locks.LockDecisions;
 import dev.trivet.proto.internal.sessions.Acknowledgement;
 import dev.trivet.proto.internal.sessions.AcknowledgementResponse;
@@ -31,7 +30,6 @@ import java.util.function.Supplier;
  * The requests of shared mounts that need no log entry: locks in the leader's memory, and
  * acknowledgements. Its methods read the store, but wait for nothing else.
  */
-@Internal
 public final class MountSessionsService extends MountSessionsGrpc.MountSessionsImplBase {
   private final MountFeeds feeds;
   private final LockDecisions leader;

@@ -3,7 +3,6 @@ package dev.trivet.extents.moves;
 import dev.trivet.duties.Progress;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import java.util.concurrent.ExecutionException;
@@ -50,12 +49,10 @@ public final class PartitionMoves {
     sweeper.run();
   }
 
-  @Internal
   public Progress fillProgress() {
     return filler.progress();
   }
 
-  @Internal
   public Progress sweepProgress() {
     return sweeper.progress();
   }

@@ -1,7 +1,6 @@
 package dev.trivet.extents.placement;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.layout.HolderMap;
@@ -138,7 +137,6 @@ public final class Placement {
   }
 
   /** The space of the fullest reachable member. Waits for the polls that are due. */
-  @Internal
   public Room fullestRoom() {
     // A disk that cannot be measured has no size, and a node before 0.3 reports none.
     return rooms.measure().values().stream()
@@ -148,7 +146,6 @@ public final class Placement {
   }
 
   /** The extents of which another reachable member has set its copy aside. Blocks. */
-  @Internal
   public List<ExtentId> damagedElsewhere() {
     // Without a layout, nothing else may have noticed that a member is back.
     var _ = rooms.measure();

@@ -5,7 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
 import java.time.Duration;
@@ -49,7 +48,6 @@ public final class Joining implements AutoCloseable {
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -6,7 +6,6 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyEvents;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.recovery.GenerationReport;
@@ -67,7 +66,6 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     start(DutyRunner.standalone());
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -3,7 +3,6 @@ package dev.trivet.peer.tls;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +89,6 @@ public final class Certificates {
    * The certificate whose expiry first ends this port's handshakes: one of its chain, or the CA
    * that signed the chain. Of several versions of that CA, the one that lasts longest counts.
    */
-  @Internal
   public X509Certificate firstToExpire() {
     Material material = current().material();
     Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);

@@ -1,6 +1,5 @@
 package dev.trivet.replicate.apply;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.replicate.AppliedListener;
@@ -168,7 +167,6 @@ public final class ReplicatedState extends BaseStateMachine {
     isClosing = true;
   }
 
-  @Internal
   public boolean isClosing() {
     return isClosing;
   }
@@ -296,7 +294,6 @@ public final class ReplicatedState extends BaseStateMachine {
   }
 
   /** Prepares the removal of the log and the checkpoints up to an index. Thread-safe. */
-  @Internal
   public LogPurge purgeLog(long index) {
     return new PurgedFiles(snapshots, retention, gathered, index);
   }

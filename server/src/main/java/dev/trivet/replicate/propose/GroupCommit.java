@@ -5,7 +5,6 @@ import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.proto.log.Command;
@@ -128,7 +127,6 @@ public final class GroupCommit implements AutoCloseable {
     start(new DutyRunner(onFatal));
   }
 
-  @Internal
   public void start(DutyRunner runner) {
     runner.start(duty);
   }
@@ -306,7 +304,6 @@ public final class GroupCommit implements AutoCloseable {
    * Fails overdue commands. Those still queued after a stuck entry were never passed to Raft, which
    * is certain only because this runs on the event loop, like the building of entries.
    */
-  @Internal
   public void failOverdue() {
     long oldest = clocks.monotonic().getAsLong() - patience.toNanos();
     for (Flight flight : flights) {

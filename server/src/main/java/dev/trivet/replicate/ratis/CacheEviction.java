@@ -1,7 +1,6 @@
 package dev.trivet.replicate.ratis;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 
@@ -11,7 +10,6 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
  * <p>Ratis joins that thread while holding the log's write lock. If the thread has just woken up,
  * it waits for the same lock, and the node never finishes closing.
  */
-@Internal
 public final class CacheEviction {
   /** The suffix of Ratis's thread name. */
   private static final String NAME = "-cacheEviction-AwaitToRun";

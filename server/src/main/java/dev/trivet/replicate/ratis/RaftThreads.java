@@ -2,7 +2,6 @@ package dev.trivet.replicate.ratis;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * <p>Ratis closes the log without waiting for the leader's thread. If that thread is handling an
  * event, it fails on the closed log. It was about to end, so that is not reported as an error.
  */
-@Internal
 public final class RaftThreads extends ThreadGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RaftThreads.class);
 

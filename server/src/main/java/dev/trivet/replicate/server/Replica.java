@@ -2,7 +2,6 @@ package dev.trivet.replicate.server;
 
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.NetworkLoops;
 import dev.trivet.peer.PeerNetwork;
@@ -153,7 +152,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   /** Starts the replica, with its duties on the node's runner. */
-  @Internal
   public static Replica start(
       ReplicaConfig config,
       StateMachine state,
@@ -240,7 +238,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   /** Prepares the removal of the log and the checkpoints up to an applied index. */
-  @Internal
   public LogPurge purgeLog(long index) {
     return replicated.purgeLog(index);
   }

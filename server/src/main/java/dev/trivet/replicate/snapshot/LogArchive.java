@@ -2,7 +2,6 @@ package dev.trivet.replicate.snapshot;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * <p>{@link #open}, {@link #update} and {@link #clear} are confined to the apply thread. The rest
  * is thread-safe.
  */
-@Internal
 public final class LogArchive {
   private static final Logger LOG = LoggerFactory.getLogger(LogArchive.class);
 

@@ -1,6 +1,5 @@
 package dev.trivet.replicate.snapshot;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.replicate.LogPurge;
 import dev.trivet.replicate.ratis.TornTail;
 import java.io.IOException;
@@ -11,7 +10,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the files of a {@link LogPurge} in the directories of Ratis. Confined to one thread. */
-@Internal
 public final class PurgedFiles implements LogPurge {
   private final SnapshotDirectories snapshots;
   private final LogRetention retention;

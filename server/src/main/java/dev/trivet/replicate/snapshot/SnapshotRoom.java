@@ -1,6 +1,5 @@
 package dev.trivet.replicate.snapshot;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +9,6 @@ import org.jspecify.annotations.Nullable;
  * use the disk's reserve: it replaces the old store, and a full node learns of deletions only by
  * catching up. Thread-safe.
  */
-@Internal
 public final class SnapshotRoom {
   /** For opening the new store, and for the log that follows. */
   private static final long MARGIN_BYTES = 32L << 20;

@@ -2,7 +2,6 @@ package dev.trivet.state.auth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.internal.staging.StagedRows;
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * Copies users and roles to a standby. The user root, and any user or role that was made on the
  * standby, are its own: a backup never changes them, so it cannot lock the operator out.
  */
-@Internal
 public final class StandbyUsers {
   /** Marks a user or role as a copy. */
   private static final byte COPIED = 'u';

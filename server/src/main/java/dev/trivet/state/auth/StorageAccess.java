@@ -1,7 +1,6 @@
 package dev.trivet.state.auth;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
@@ -51,7 +50,6 @@ public final class StorageAccess {
    *
    * @param source null unless the volume is a clone
    */
-  @Internal
   public String ownerOfVolume(@Nullable VolumeRecord source) {
     String driver = rules.driverUser();
     if (driver == null

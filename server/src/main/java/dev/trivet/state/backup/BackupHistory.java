@@ -3,7 +3,6 @@ package dev.trivet.state.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.HistoryUpdate;
@@ -53,7 +52,6 @@ public final class BackupHistory {
   }
 
   /** Null if that backup is not recorded. */
-  @Internal
   public static @Nullable BackupRecord find(Rows rows, String id) {
     byte[] row = rows.get(Table.BACKUP, key(id));
     return row == null ? null : BackupRuns.parse(BackupRecord.parser(), row);

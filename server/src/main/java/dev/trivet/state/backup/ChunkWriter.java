@@ -2,7 +2,6 @@ package dev.trivet.state.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.internal.RangeStep;
@@ -51,7 +50,6 @@ public final class ChunkWriter {
   /**
    * @param steps receives the bounds of ranges, in order with the chunks
    */
-  @Internal
   public ChunkWriter(
       Rows rows,
       Excerpts excerpts,
@@ -66,7 +64,6 @@ public final class ChunkWriter {
   }
 
   /** Null if this backup has no ranges. */
-  @Internal
   public @Nullable RowRanges ranges() {
     return ranges;
   }
@@ -76,14 +73,12 @@ public final class ChunkWriter {
    *
    * @param content adds the rows, and returns whether a later backup may take them over
    */
-  @Internal
   public void addRange(ByteString id, BooleanSupplier content) {
     step(RangeStep.Kind.BEGIN, ByteString.EMPTY);
     step(RangeStep.Kind.END, content.getAsBoolean() ? id : ByteString.EMPTY);
   }
 
   /** Stands for the rows that the range had in the earlier backup. */
-  @Internal
   public void addUnchanged(ByteString id) {
     step(RangeStep.Kind.UNCHANGED, id);
   }
@@ -103,7 +98,6 @@ public final class ChunkWriter {
    *
    * @param volume as in {@link Excerpts#find}
    */
-  @Internal
   public ExtentRange refer(long volume, ExtentRange range, long length) {
     ExtentRange inExcerpt = excerpts.find(volume, range, length);
     if (inExcerpt == null) {

@@ -1,11 +1,9 @@
 package dev.trivet.state.backup;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.ExtentRange;
 import org.jspecify.annotations.Nullable;
 
 /** Decides under which extent a backup saves a range. */
-@Internal
 public interface Excerpts {
   /** Saves every extent as it is. */
   Excerpts NONE = (_, _, _) -> null;

@@ -1,7 +1,6 @@
 package dev.trivet.state.backup;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
@@ -13,7 +12,6 @@ import dev.trivet.state.keys.KeyCommands;
  * Clients have seen them, and compare them with new ones. The constants are part of the log's
  * format.
  */
-@Internal
 public final class LostNumbers {
   /** More than any cluster uses. The product stays exact in a double until the year 2248. */
   private static final long OBJECT_NUMBERS_PER_MILLI = 1 << 10;

@@ -1,7 +1,6 @@
 package dev.trivet.state.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.internal.ChangeMark;
 import dev.trivet.store.ChangeTracker;
 import dev.trivet.store.Table;
@@ -16,7 +15,6 @@ import java.util.Set;
  * @param known the ids of its ranges
  * @param minRows fewer rows are cheaper to stream again than to look up in a repository
  */
-@Internal
 public record RowRanges(
     ChangeTracker changes, ChangeMark since, Set<ByteString> known, int minRows) {
   /** The {@code minRows} of a node. */

@@ -2,7 +2,6 @@ package dev.trivet.state.cluster;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
@@ -50,10 +49,10 @@ public final class FeatureLevel {
   public static final int LARGE_DATA = 7;
 
   /** The commands, fields and rules of version 0.5. */
-  @Internal public static final int VERSION_0_5 = 8;
+  public static final int VERSION_0_5 = 8;
 
   /** The commands, fields and rules of version 0.6. */
-  @Internal public static final int VERSION_0_6 = 9;
+  public static final int VERSION_0_6 = 9;
 
   /** The highest level that this build supports. */
   public static final int HIGHEST = VERSION_0_6;

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.internal.services.Baseline;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.SwarmServer;
@@ -20,7 +19,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The last report of the agent on each server of a swarm. Needs feature level 8. */
-@Internal
 public final class ServerReports {
   // The limits are part of the log's format. An agent repeats its report every five minutes.
   private static final long TTL_MILLIS = 20 * 60_000L;

@@ -1,6 +1,5 @@
 package dev.trivet.state.keys;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.state.internal.staging.StagedRows;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
@@ -10,7 +9,6 @@ import org.jspecify.annotations.Nullable;
  * Stages the current values and lease attachments that follow from changes of a standby's history.
  * All additions must come before the first removal.
  */
-@Internal
 public final class StandbyKeys {
   private final Batch batch;
   private final StagedRows staged;

@@ -3,7 +3,6 @@ package dev.trivet.state.objects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Manifest;
@@ -26,7 +25,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Queues the events of one bucket during one command. A bucket without rules costs no read. */
-@Internal
 public final class BucketEvents {
   private final EntryContext context;
   private final BucketRecord bucket;

@@ -2,7 +2,6 @@ package dev.trivet.state.objects;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.erasure.ErasureCommand;
 import dev.trivet.proto.erasure.ErasureRecord;
 import dev.trivet.proto.log.Done;
@@ -12,7 +11,6 @@ import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 
 /** The last erasure that an operator has requested. The cleaner and the sweepers do its work. */
-@Internal
 public final class Erasures {
   private static final byte[] KEY = "erasure".getBytes(US_ASCII);
 

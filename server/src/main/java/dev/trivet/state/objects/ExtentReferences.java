@@ -2,7 +2,6 @@ package dev.trivet.state.objects;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
@@ -119,7 +118,6 @@ public final class ExtentReferences {
    * Records that an extent may hold deleted data, so that backups leave that out and the cleaner
    * erases it. Does nothing below feature level 8, or if the extent is garbage.
    */
-  @Internal
   public static void noteDeletion(EntryContext context, ExtentId id) {
     ExtentRecord record =
         FeatureLevel.in(context.rows()) < FeatureLevel.VERSION_0_5 ? null : record(context, id);
@@ -130,7 +128,6 @@ public final class ExtentReferences {
   }
 
   /** Like {@link #release}, for the reference of deleted data. */
-  @Internal
   public static void releaseDeleted(EntryContext context, ExtentId id) {
     release(context, id);
     noteDeletion(context, id);

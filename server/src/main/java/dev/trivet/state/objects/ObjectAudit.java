@@ -1,6 +1,5 @@
 package dev.trivet.state.objects;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
@@ -37,7 +36,6 @@ public final class ObjectAudit {
   }
 
   /** Like {@link #forEachUser}, for those that use a selected range. */
-  @Internal
   public static void forEachUserOfRanges(Rows rows, RangeFilter isSelected, Consumer<String> sink) {
     forEachVersion(
         rows,

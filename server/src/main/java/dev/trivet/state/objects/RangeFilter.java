@@ -1,13 +1,11 @@
 package dev.trivet.state.objects;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.entry.ExtentId;
 import java.util.function.Predicate;
 
 /** Selects ranges of extents. */
-@Internal
 public interface RangeFilter {
   boolean test(ExtentId extent, long offset, long length);
 

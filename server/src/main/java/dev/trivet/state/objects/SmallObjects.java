@@ -2,7 +2,6 @@ package dev.trivet.state.objects;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ManifestOrBuilder;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param volume the id of the pseudo-volume
  */
-@Internal
 public record SmallObjects(long volume) {
   /** The lowest id of a pseudo-volume. The ids of volumes count up from 1. */
   public static final long FIRST_VOLUME = 1L << 62;

@@ -1,6 +1,5 @@
 package dev.trivet.state.objects;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.SavedObject;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Manifest;
@@ -21,7 +20,6 @@ import java.util.Arrays;
  * once instead of being staged: they never change, objects share them, and only a manifest leads to
  * them.
  */
-@Internal
 public final class StandbyBucket {
   private final RestoredBucket restored;
   private final RestoredIds ids;

@@ -3,7 +3,6 @@ package dev.trivet.state.objects;
 import static java.util.Objects.requireNonNull;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.ObjectName;
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>An imported version is accepted only if the key's latest one is still the one that the import
  * saw.
  */
-@Internal
 public final class TransferSteps {
   private static final int MAX_TOKEN_CHARS = 128;
   private static final int MAX_SOURCE_BYTES = 2_048;

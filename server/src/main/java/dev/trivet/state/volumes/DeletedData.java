@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.internal.ByteRanges;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * Finds the deleted data in one volume's extents or one bucket's packs. The space index must be
  * complete.
  */
-@Internal
 public record DeletedData(Rows rows, long volume) {
   /** As many as the largest extent has blocks. */
   public static final int MAX_SLICES = 1 << 18;

@@ -1,6 +1,5 @@
 package dev.trivet.state.volumes;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * be intact, because it sees parts of its origin's deleted files. The caller walks the snapshot to
  * find out.
  */
-@Internal
 public final class SnapshotAudit {
   private static final List<Table> TABLES = List.of(Table.INODE, Table.DENTRY, Table.SLICE);
 

@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.SessionRecord;
@@ -148,14 +147,12 @@ public final class Sweep {
   }
 
   /** The same. A paused clone is not filled, so its other jobs wait too. */
-  @Internal
   public static void step(EntryContext context, int limit, boolean pausesClones) {
     int rows = Math.clamp(Integer.toUnsignedLong(limit), 0, MAX_STEP_ROWS);
     new Sweep(context, rows, pausesClones).run();
   }
 
   /** Whether a step would find a job. */
-  @Internal
   public static boolean hasBacklog(Rows rows, boolean pausesClones) {
     return firstJob(rows, FIRST_JOB, pausesClones) != null;
   }

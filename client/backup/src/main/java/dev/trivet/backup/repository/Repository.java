@@ -12,7 +12,6 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.BackupTimes;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
@@ -97,7 +96,6 @@ public final class Repository {
   }
 
   /** The same, but a new repository gets the format that a cluster's feature level allows. */
-  @Internal
   public static Repository openOrCreateFor(Storage storage, Options options, int featureLevel) {
     return openOrCreate(
         storage, options, featureLevel >= FORMAT_3_LEVEL ? Envelope.FORMAT_3 : Envelope.FORMAT_2);
@@ -128,7 +126,6 @@ public final class Repository {
   }
 
   /** Raises the repository to the newest format that a cluster's feature level allows. */
-  @Internal
   public void upgradeFor(int featureLevel) {
     if (featureLevel >= FORMAT_3_LEVEL) {
       upgradeTo(Envelope.FORMAT_3, "0.4");
@@ -173,7 +170,6 @@ public final class Repository {
    * Writes the mirrors that the config, summaries, roots and recipes lack, and replaces from their
    * mirrors those that are missing or were found damaged.
    */
-  @Internal
   public void repairMirror(RepositoryLock lock) {
     ConfigFile.repair(storage, config);
     mirror.repair(lock);
@@ -260,7 +256,6 @@ public final class Repository {
   }
 
   /** Those of these backups that still exist, oldest first. */
-  @Internal
   public BackupListing backups(List<String> ids) {
     Queue<BackupSummary> intact = new ConcurrentLinkedQueue<>();
     Set<String> damaged = new ConcurrentSkipListSet<>();

@@ -9,7 +9,6 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
@@ -24,10 +23,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** A repository, for {@code trivet swarm restore}, {@code redeploy} and {@code rebuild}. */
-@Internal
 public final class ServiceBackups implements Backups {
   /** The services of a backup, and the names of its volumes. */
-  @Internal
   public record Stacks(String id, SavedSwarm swarm, Set<String> volumes) {
     /** Those of its volumes that the cluster lacks. */
     public Set<String> unrestoredIn(TrivetClient client) {

@@ -1,7 +1,6 @@
 package dev.trivet.cli.output;
 
 import com.google.common.base.Throwables;
-import dev.trivet.internal.Internal;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.posix.Modes;
 import java.io.FileDescriptor;
@@ -15,7 +14,6 @@ import java.nio.file.Path;
  * Standard output as a stream that reports write errors, which {@code System.out} hides. It tells a
  * pipe whose reader has stopped, as {@code head} does, from output that was lost.
  */
-@Internal
 public final class StandardOutput extends OutputStream {
   /** That of a program which SIGPIPE has ended. It is not 0, because the command was cut short. */
   static final int CLOSED_PIPE_EXIT_CODE = 141;

@@ -8,7 +8,6 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.plugin.http.HttpExchange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -79,7 +78,6 @@ public final class Daemon implements AutoCloseable {
     }
 
     /** Parses one item of an array at a time, because a parsed listing is ten times its size. */
-    @Internal
     public void forEach(Consumer<Json> visitor) {
       try (JsonReader items =
           new JsonReader(new InputStreamReader(new ByteArrayInputStream(body), UTF_8))) {
@@ -162,7 +160,6 @@ public final class Daemon implements AutoCloseable {
   }
 
   /** Sends a GET that must succeed, and waits for it no longer than this. */
-  @Internal
   public Reply requireWithin(Duration limit, String path) {
     Duration timeout = limit.compareTo(requestTimeout) < 0 ? limit : requestTimeout;
     return check(run(timeout, http -> read(http.send("GET", path, NO_BODY))), "GET", path);

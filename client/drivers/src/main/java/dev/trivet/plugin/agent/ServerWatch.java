@@ -2,7 +2,6 @@ package dev.trivet.plugin.agent;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.plugin.VolumePlugin;
 import dev.trivet.plugin.internal.failover.Evictions;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -21,7 +20,6 @@ import org.slf4j.LoggerFactory;
  * The work that a driver does for the agent that started it. Each task has its own thread, because
  * a cluster or a swarm without a leader keeps requests waiting.
  */
-@Internal
 public final class ServerWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(4);

@@ -1,6 +1,5 @@
 package dev.trivet.plugin.keeper;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +42,6 @@ public record DriverPaths(Path socket, Path mounts) {
   }
 
   /** No longer used: the driver reports the server's services to the cluster itself. */
-  @Internal
   @Deprecated
   @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
   public Path surveyFile() {

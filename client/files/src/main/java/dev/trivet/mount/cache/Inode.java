@@ -1,7 +1,6 @@
 package dev.trivet.mount.cache;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
@@ -144,12 +143,10 @@ public final class Inode extends Cached {
   }
 
   /** Hides the stored content, while there is a {@link #bufferedChange}. */
-  @Internal
   public void setEmptied(boolean isEmptied) {
     this.isEmptied = isEmptied;
   }
 
-  @Internal
   public boolean isEmptied() {
     return isEmptied;
   }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
@@ -256,14 +255,12 @@ public final class MetadataCache {
   }
 
   /** Whether an inode is cached, and programs see it with exactly these attributes. */
-  @Internal
   public synchronized boolean hasAttributes(Attributes attributes) {
     Inode inode = entries.peek(attributes.getInode());
     return inode != null && inode.visibleAttributes().equals(attributes);
   }
 
   /** A directory and then its nearest ancestors, as far as they are cached. */
-  @Internal
   public synchronized List<Long> pathOf(long directory) {
     List<Long> path = new ArrayList<>();
     for (long next = directory; next != 0 && !path.contains(next) && path.size() < MAX_PATH; ) {
@@ -282,7 +279,6 @@ public final class MetadataCache {
   }
 
   /** The last known attributes of a directory, if the cache knows that it lacks a name. */
-  @Internal
   public synchronized @Nullable Attributes directoryWithout(long parent, ByteString name) {
     Inode inode = entries.peek(parent);
     if (inode == null || inode.validUntil == Inode.NEVER) {
@@ -344,7 +340,6 @@ public final class MetadataCache {
   }
 
   /** What a name refers to; null unless it exists, and is cached and current. Never waits. */
-  @Internal
   public synchronized @Nullable Attributes lookUpCached(long parent, ByteString name) {
     Inode directory = entries.inode(parent);
     Directory.Name entry =

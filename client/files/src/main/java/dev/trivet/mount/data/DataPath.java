@@ -13,7 +13,6 @@ import dev.trivet.client.internal.session.ExtentUpload;
 import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.threads.Threads;
-import dev.trivet.internal.Internal;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.ReadFileRequest;
@@ -91,7 +90,6 @@ public final class DataPath {
   }
 
   /** As the other, with a transport for the unary calls. */
-  @Internal
   public DataPath(
       Channel channel, SessionTransport transport, long sessionId, BooleanSupplier isOnlyWriter) {
     this.channel = channel;
@@ -135,7 +133,6 @@ public final class DataPath {
   }
 
   /** Keeps all bytes that a file had at a log index, unless it has changed since. */
-  @Internal
   public synchronized void cacheContent(long inode, long logIndex, ByteString content) {
     if (positions.isCurrent(inode, logIndex)) {
       smallFiles.put(inode, positions.contentVersion(inode), content);

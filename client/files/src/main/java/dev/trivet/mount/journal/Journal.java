@@ -12,7 +12,6 @@ import dev.trivet.files.internal.holders.HolderNetwork;
 import dev.trivet.files.internal.threads.LockOrder;
 import dev.trivet.files.internal.threads.LockRank;
 import dev.trivet.files.internal.threads.Threads;
-import dev.trivet.internal.Internal;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -130,7 +129,6 @@ public final class Journal implements AutoCloseable {
   }
 
   /** As the other, for holders on any network. */
-  @Internal
   public static Journal startReplicated(
       CheckpointTarget target, Duration linger, @Nullable HolderNetwork holders) {
     Journal journal = new Journal(linger, holders);
@@ -203,7 +201,6 @@ public final class Journal implements AutoCloseable {
    * Sends the entries for which callers wait from this thread, if that is possible without
    * blocking. Must be called without the cache's lock.
    */
-  @Internal
   public void sendUrgent() {
     requireNonNull(window).sendUrgent();
   }

@@ -1,6 +1,5 @@
 package dev.trivet.mount.journal;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -22,7 +21,6 @@ public interface JournalTarget {
   List<OperationResult> commit(List<Operation> operations, long uploadBeganMillis);
 
   /** Whether {@link #beginCommit} may be called. Does not block. */
-  @Internal
   default boolean canBeginCommit() {
     return false;
   }
@@ -34,7 +32,6 @@ public interface JournalTarget {
    *
    * @param follows whether the previous commit is not completed yet
    */
-  @Internal
   default Supplier<List<OperationResult>> beginCommit(List<Operation> operations, boolean follows) {
     return () -> commit(operations, 0);
   }

@@ -2,7 +2,6 @@ package dev.trivet.mount.posix;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
-import dev.trivet.internal.Internal;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
@@ -96,7 +95,6 @@ public interface FileSystem {
    *
    * @param change sets nothing but the size
    */
-  @Internal
   default Attributes emptyOpenFile(SetAttributes change) {
     return setAttributes(change);
   }

@@ -3,7 +3,6 @@ package dev.trivet.mount.writeback;
 import static java.util.Objects.requireNonNull;
 
 import dev.trivet.files.internal.threads.Threads;
-import dev.trivet.internal.Internal;
 import dev.trivet.mount.journal.DirtyRanges;
 import dev.trivet.mount.journal.FileRange;
 import dev.trivet.mount.journal.Payload;
@@ -70,7 +69,6 @@ public abstract class BufferedFile {
   protected abstract void send(Payload payload);
 
   /** Runs {@link #send}. A mount should have its own, which no other mount's outage fills. */
-  @Internal
   protected Executor senders() {
     return SENDERS;
   }
@@ -138,7 +136,6 @@ public abstract class BufferedFile {
   }
 
   /** Whether there are writes to write back, and none of them is sealed. Called under the lock. */
-  @Internal
   protected boolean hasOnlyUnsealedWrites() {
     return buffer.waiting.isEmpty() && buffer.isDirty();
   }

@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.Modes;
 import java.nio.ByteBuffer;
 
@@ -13,7 +12,7 @@ public final class Answers {
   public static final int FOPEN_DIRECT_IO = 1;
 
   /** The handle of a directory fills and reads the kernel's copy of its listing. */
-  @Internal public static final int FOPEN_CACHE_DIR = 1 << 3;
+  public static final int FOPEN_CACHE_DIR = 1 << 3;
 
   /** Closing the handle sends no FLUSH. Ignored before Linux 5.16. */
   public static final int FOPEN_NOFLUSH = 1 << 5;

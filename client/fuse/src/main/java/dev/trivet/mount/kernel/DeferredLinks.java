@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.Errno;
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -27,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * <p>The directory is listed as empty, and everything but readlink(2) is answered at once. So
  * programs that visit every mount, such as df, never wait. Thread-safe. Needs root.
  */
-@Internal
 public final class DeferredLinks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredLinks.class);
   private static final long ROOT = 1;

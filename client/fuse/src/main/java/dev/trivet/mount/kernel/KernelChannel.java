@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.internal.Internal;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -56,7 +55,6 @@ public final class KernelChannel implements KernelCache {
   }
 
   /** As {@link #dropAttributes}; returns false if the kernel does not know the inode. */
-  @Internal
   public boolean tryDropAttributes(long inode) {
     return invalidate(inode, -1);
   }
@@ -65,7 +63,6 @@ public final class KernelChannel implements KernelCache {
    * Drops the cached listing of a directory. Waits while a program's read copies from it. No
    * request holds its pages, unlike those of a file.
    */
-  @Internal
   public void dropListing(long directory) {
     var _ = invalidate(directory, 0);
   }
@@ -74,7 +71,6 @@ public final class KernelChannel implements KernelCache {
    * Makes the kernel look a name up again. Waits uninterruptibly for the directory's lock, so it
    * must not be called for a request that is being handled.
    */
-  @Internal
   public void expireName(long parent, byte[] name) {
     // fuse_notify_inval_entry_out, and the name with a NUL.
     ByteBuffer body = ByteBuffer.allocate(16 + name.length + 1).order(ByteOrder.nativeOrder());

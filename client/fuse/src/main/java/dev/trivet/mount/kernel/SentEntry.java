@@ -1,12 +1,10 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.internal.Internal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A {@code fuse_entry_out} in a response that is about to be sent. */
-@Internal
 public interface SentEntry {
   long inode();
 

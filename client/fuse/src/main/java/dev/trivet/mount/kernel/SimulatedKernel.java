@@ -2,7 +2,6 @@ package dev.trivet.mount.kernel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -56,7 +55,6 @@ public final class SimulatedKernel implements AutoCloseable {
   }
 
   /** Opens a file that exists. */
-  @Internal
   public Handle open(String name) throws IOException {
     send(Opcode.LOOKUP, ROOT, putName(body(), name));
     long inode = request.replyLong(0);

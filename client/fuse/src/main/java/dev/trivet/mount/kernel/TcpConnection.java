@@ -2,7 +2,6 @@ package dev.trivet.mount.kernel;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -19,7 +18,6 @@ import java.util.function.Consumer;
  *
  * <p>Source: sock_diag(7), netlink(7) and include/uapi/linux/inet_diag.h.
  */
-@Internal
 public final class TcpConnection {
   private static final int MAX_LISTED = 1_000;
 

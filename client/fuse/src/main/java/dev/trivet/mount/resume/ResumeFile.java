@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.trivet.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -221,7 +220,6 @@ public final class ResumeFile implements AutoCloseable {
   }
 
   /** The directories that have an open handle through which the kernel caches their listing. */
-  @Internal
   public synchronized List<Long> listings() {
     return List.copyOf(listingSlots.keySet());
   }

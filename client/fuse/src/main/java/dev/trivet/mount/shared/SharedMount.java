@@ -6,7 +6,6 @@ import dev.trivet.files.internal.MountState;
 import dev.trivet.files.internal.VolumeFiles;
 import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.files.internal.sharing.FrontEnd;
-import dev.trivet.internal.Internal;
 import dev.trivet.mount.internal.caches.EntryAttributes;
 import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.internal.caches.KernelVersion;
@@ -131,12 +130,10 @@ public final class SharedMount implements FileSystemSource {
   }
 
   /** Passes the other mounts' changes on to the kernel's listings. */
-  @Internal
   public void connectListings(KernelListings listings) {
     this.listings = listings;
   }
 
-  @Internal
   public EntryAttributes entryAttributes() {
     return entryAttributes;
   }

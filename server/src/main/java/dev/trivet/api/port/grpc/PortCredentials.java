@@ -1,7 +1,6 @@
 package dev.trivet.api.port.grpc;
 
 import dev.trivet.api.port.limits.HandshakeGate;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.peer.internal.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
@@ -32,7 +31,6 @@ public final class PortCredentials {
   }
 
   /** The same, with handshakes that wait for their turn at a gate. */
-  @Internal
   public static ServerCredentials gated(
       ProtocolDetector detector, @Nullable Certificates certificates, HandshakeGate gate) {
     GrpcCheck.requireTestedVersion();

@@ -1,7 +1,6 @@
 package dev.trivet.api.port.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.internal.Internal;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.socket.DuplexChannel;
@@ -26,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * connections wait in their port's {@link WaitingConnections}, where they cost nothing. A handshake
  * whose client has left is dropped. Thread-safe.
  */
-@Internal
 public final class HandshakeGate {
   /** For each thread. A longer queue would outlast the timeouts of clients on a slow node. */
   private static final int QUEUED_STEPS = 4;

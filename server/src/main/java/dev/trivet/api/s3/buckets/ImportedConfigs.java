@@ -9,7 +9,6 @@ import dev.trivet.api.s3.policy.BucketPolicy;
 import dev.trivet.api.s3.policy.MalformedPolicyException;
 import dev.trivet.api.s3.xml.XmlElement;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.BucketConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * because a missing statement could grant access. A lifecycle rule with an unknown element is left
  * out, because without that element it could delete more.
  */
-@Internal
 public final class ImportedConfigs {
   private static final int MAX_RULES = 1_000;
 

@@ -7,7 +7,6 @@ import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlElement;
 import dev.trivet.api.s3.xml.XmlWriter;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.webhooks.EventRule;
 import java.util.HashSet;
@@ -20,7 +19,6 @@ import java.util.Set;
  * GetBucketNotificationConfiguration and PutBucketNotificationConfiguration. A queue, a topic and a
  * function all stand for a webhook.
  */
-@Internal
 public final class Notifications {
   private static final String ROOT = "NotificationConfiguration";
 

@@ -7,7 +7,6 @@ import dev.trivet.api.http.HttpConnectionGroup;
 import dev.trivet.api.http.HttpSettings;
 import dev.trivet.api.http.RequestHandler;
 import dev.trivet.api.port.limits.HandshakeGate;
-import dev.trivet.internal.Internal;
 import dev.trivet.peer.NetworkLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -79,7 +78,6 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** The same, with a gate for TLS handshakes that the node's ports share. */
-  @Internal
   public int start(InetSocketAddress address, HandshakeGate gate) throws IOException {
     ServerBootstrap server = new ServerBootstrap();
     if (tls != null) {

@@ -2,7 +2,6 @@ package dev.trivet.state.backup.content;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.internal.ByteRanges;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.Section;
@@ -71,7 +70,6 @@ public final class BackupExport {
    * Like {@link #read}, but the rows refer to excerpts of the extents that have deleted or lost
    * bytes.
    */
-  @Internal
   public static void readWithExcerpts(
       Rows rows, SnapshotHead head, Map<ExtentId, ByteRanges> lost, Consumer<BackupPart> target) {
     read(rows, head, excerpts(rows, lost, target), null, target);
@@ -81,7 +79,6 @@ public final class BackupExport {
    * Like {@link #readWithExcerpts} without lost bytes. It also marks large ranges of rows, and
    * leaves out those that an earlier backup has. The rows must be those of the store itself.
    */
-  @Internal
   public static void readChanges(
       Rows rows, SnapshotHead head, RowRanges ranges, Consumer<BackupPart> target) {
     long index = Store.appliedIn(rows).index();

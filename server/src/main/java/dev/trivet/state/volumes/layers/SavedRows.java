@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes.layers;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -30,7 +29,7 @@ public final class SavedRows {
    * In a file up to this size, overwritten data counts as deleted. For larger ones, such as those
    * of databases, that would mean copying them again and again. Part of the log's format.
    */
-  @Internal public static final long ERASED_FILE_BYTES = 1 << 20;
+  public static final long ERASED_FILE_BYTES = 1 << 20;
 
   private SavedRows() {}
 

@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.Mount;
@@ -30,7 +29,6 @@ public final class ChangeFeeds {
   }
 
   /** As {@link #feed}, without the status. */
-  @Internal
   public static ChangeFeed.Builder changes(
       Rows rows, SessionRecord session, VolumeMounts mounts, long after) {
     ChangeFeed.Builder feed = ChangeFeed.newBuilder().setPosition(mounts.getPosition());

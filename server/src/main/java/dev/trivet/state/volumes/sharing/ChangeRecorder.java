@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.toSet;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
@@ -113,7 +112,6 @@ public final class ChangeRecorder {
   }
 
   /** Marks the new names of regular files among these inodes. Only from feature level 9 on. */
-  @Internal
   public void recordTypes(List<Attributes> existing) {
     if (change.getNamesCount() == 0) {
       return;

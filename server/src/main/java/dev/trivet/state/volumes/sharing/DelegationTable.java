@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes.sharing;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.sharing.DelegationBlock;
 import dev.trivet.proto.sharing.DelegationIndex;
 import dev.trivet.state.entry.EntryContext;
@@ -31,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: a number is in at most one bitmap; a session's index lists exactly the blocks in
  * which it has a bit, and at most {@link #MAX_BLOCKS}.
  */
-@Internal
 public final class DelegationTable {
   /** For each session. Bounds the work of a return, and at the end of a session. */
   public static final int MAX_BLOCKS = 1024;

@@ -2,7 +2,6 @@ package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.internal.DelegationRules;
 import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.sharing.MountOrBuilder;
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * {@link Ownership} exactly while it owns or has offered a number; it owns all that are recalled or
  * stalled.
  */
-@Internal
 public final class Delegations {
   /** An owner that this many renewals in a row find without progress is not renewed. */
   public static final int MAX_LATE_RENEWALS = 30;

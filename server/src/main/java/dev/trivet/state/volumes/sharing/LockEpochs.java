@@ -1,6 +1,5 @@
 package dev.trivet.state.volumes.sharing;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.sharing.LockEpoch;
 import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.Mount;
@@ -19,7 +18,6 @@ import java.util.List;
  * <p>The log does not know the locks in memory. So when they move to the table, no new lock is
  * granted until every mount has stored those that it holds.
  */
-@Internal
 public final class LockEpochs {
   private final EntryContext context;
   private final long volume;

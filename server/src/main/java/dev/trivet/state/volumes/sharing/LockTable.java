@@ -1,6 +1,5 @@
 package dev.trivet.state.volumes.sharing;
 
-import dev.trivet.internal.Internal;
 import dev.trivet.posix.internal.LockRanges;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.FileLocks;
@@ -113,7 +112,6 @@ public final class LockTable {
   }
 
   /** Gives up a mount's place among the waiters for a file. The caller saves the mounts. */
-  @Internal
   public static void endWait(MountTable mounts, long sessionId, long inode) {
     new LockQueue(mounts).leave(sessionId, inode);
   }

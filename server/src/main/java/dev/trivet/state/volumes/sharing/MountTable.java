@@ -1,7 +1,6 @@
 package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountOrBuilder;
@@ -70,7 +69,6 @@ public final class MountTable {
     return new Delegations(this, delegations, sessionId);
   }
 
-  @Internal
   public LockEpochs lockEpochs() {
     return new LockEpochs(context, volume, this);
   }
@@ -80,7 +78,6 @@ public final class MountTable {
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if there is no such change
    */
-  @Internal
   public void acknowledge(long sessionId, long position) {
     if (Long.compareUnsigned(position, row.getPosition()) > 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception(

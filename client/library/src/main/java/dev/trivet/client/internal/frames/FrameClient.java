@@ -8,7 +8,6 @@ import dev.trivet.client.internal.rpc.Tokens;
 import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -95,13 +94,11 @@ public final class FrameClient implements AutoCloseable {
   }
 
   /** Where the leader and the nearest node are. */
-  @Internal
   public NearestNode routing() {
     return routing;
   }
 
   /** The channel that {@link #attachTo} has wrapped; any other channel is returned as it is. */
-  @Internal
   public static Channel unwrap(Channel channel) {
     return channel instanceof Carrier carrier ? carrier.channel : channel;
   }

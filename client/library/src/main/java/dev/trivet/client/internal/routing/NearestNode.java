@@ -2,7 +2,6 @@ package dev.trivet.client.internal.routing;
 
 import com.google.protobuf.Empty;
 import dev.trivet.client.internal.threads.BackgroundThreads;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.ObjectsGrpc;
 import io.grpc.CallOptions;
@@ -108,7 +107,6 @@ public final class NearestNode implements ClientInterceptor {
   }
 
   /** The leader's address; empty if it is not known. */
-  @Internal
   public String leader() {
     return hint.address();
   }

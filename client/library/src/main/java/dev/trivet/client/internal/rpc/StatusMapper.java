@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -83,7 +82,6 @@ public final class StatusMapper {
   }
 
   /** The failure of a call from which {@link #of} recovers an error. */
-  @Internal
   public static StatusRuntimeException toStatus(TrivetException error) {
     Metadata trailers = new Metadata();
     trailers.put(ERROR, error.code().name());

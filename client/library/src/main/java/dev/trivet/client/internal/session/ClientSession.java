@@ -3,7 +3,6 @@ package dev.trivet.client.internal.session;
 import dev.trivet.client.internal.routing.Route;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.SessionRecord;
@@ -74,7 +73,6 @@ public class ClientSession implements AutoCloseable {
   }
 
   /** Makes the renewals of a shared session carry acknowledgements, if the cluster allows it. */
-  @Internal
   public void acknowledgeWithRenewals(RenewalAcknowledgements source) {
     acknowledgements = source;
   }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.LookupRequest;
@@ -103,7 +102,6 @@ public final class SessionCalls {
   }
 
   /** Whether {@link #beginMutation} may be called. Does not block. */
-  @Internal
   public boolean canBeginMutation() {
     return !isReadOnly && transport.canBegin();
   }
@@ -114,7 +112,6 @@ public final class SessionCalls {
    *
    * @param follows whether the previous mutation is not completed yet
    */
-  @Internal
   public Supplier<MutateResponse> beginMutation(MutateRequest.Builder mutation, boolean follows) {
     MutateRequest request = numbered(mutation.setFollows(follows ? mutations.get() : 0));
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(SessionRetries.ATTEMPT);

@@ -1,6 +1,5 @@
 package dev.trivet.client.internal.session;
 
-import dev.trivet.internal.Internal;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -101,7 +100,6 @@ public final class SessionClock {
     return deadline != null && nanoTime.getAsLong() - deadline >= 0;
   }
 
-  @Internal
   public boolean isOver() {
     return isOver;
   }

@@ -4,7 +4,6 @@ import dev.trivet.client.internal.routing.Route;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.Internal;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
@@ -40,9 +39,6 @@ public record SessionGrant(
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
 
-  @Internal
-  public SessionGrant {}
-
   /** The grant of a session whose locks are always stored. */
   public SessionGrant(
       SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
@@ -52,12 +48,6 @@ public record SessionGrant(
   /** The grant of a session without delegations. */
   public SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
     this(response, sentNanos, terms, /* canDelegate= */ false);
-  }
-
-  @Internal
-  @Override
-  public boolean canReportLocks() {
-    return canReportLocks;
   }
 
   /**
@@ -89,7 +79,6 @@ public record SessionGrant(
   }
 
   /** As the other, but retries a transient failure for as long as the caller wants. */
-  @Internal
   public static SessionGrant open(
       Channel channel,
       OpenSessionRequest request,

@@ -1,6 +1,5 @@
 package dev.trivet.client.internal.session;
 
-import dev.trivet.internal.Internal;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -13,13 +12,11 @@ public interface SessionTransport {
   <Q, A> A call(MethodDescriptor<Q, A> method, Q request, CallOptions options);
 
   /** Whether {@link #begin} would send at once. */
-  @Internal
   default boolean canBegin() {
     return false;
   }
 
   /** Starts an attempt without blocking, and returns what waits for its response. */
-  @Internal
   default <Q, A> Supplier<A> begin(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
     return () -> call(method, request, options);
   }
