@@ -53,6 +53,7 @@ test_upgrade_preempts() {
 test_released_chart() { upgrade_released_chart d611d8b1 0.3.0; }
 test_released_chart_040() { upgrade_released_chart 0dea66f9 0.4.0; }
 test_released_chart_050() { upgrade_released_chart 1d047b93 0.5.0; }
+test_released_chart_060() { upgrade_released_chart 2d0479d5 0.6.0; }
 upgrade_released_chart() { # upgrade_released_chart COMMIT VERSION
   local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-$1-$2.tar}
   if kubectl get namespace/trivet &>/dev/null; then replace_lab; fi

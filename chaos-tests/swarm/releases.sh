@@ -128,6 +128,7 @@ test_upgrade_020() {
 test_upgrade_030() { upgrade_behind_firewall d611d8b1 trivet:0.3.0; }
 test_upgrade_040() { upgrade_behind_firewall 0dea66f9 trivet:0.4.0; }
 test_upgrade_050() { upgrade_behind_firewall 1d047b93 trivet:0.5.0; }
+test_upgrade_060() { upgrade_behind_firewall 2d0479d5 trivet:0.6.0; }
 upgrade_behind_firewall() { # upgrade_behind_firewall COMMIT IMAGE
   load_release "$1" "$2"
   watch_public_side

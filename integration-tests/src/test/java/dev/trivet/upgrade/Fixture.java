@@ -86,7 +86,7 @@ final class Fixture {
         }
         case V0_3 -> backUpAndCrash(nodes, version, directory);
         case V0_4 -> new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
-        case V0_5 -> {
+        case V0_5, V0_6 -> {
           LevelEightData.write(nodes.endpoints());
           try (SampleStack stack = new SampleStack(directory)) {
             new LevelSevenFixture(nodes, version, directory)

@@ -154,7 +154,7 @@ final class ReleasedDataIT {
         case V0_1, V0_2 -> {}
         case V0_3 -> LevelSixData.verifyVolume(nodes.endpoints(), LevelSixData.SAVED_FILE);
         case V0_4 -> LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
-        case V0_5 -> {
+        case V0_5, V0_6 -> {
           LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
           LevelEightData.verifyVolume(nodes.endpoints());
           SampleStack.verify(run(nodes, repository, "backup", "definitions", "-o", "json"));

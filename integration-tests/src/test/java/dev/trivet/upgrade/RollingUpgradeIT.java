@@ -108,6 +108,11 @@ final class RollingUpgradeIT {
     upgradeUnderLoad(Release.V0_5);
   }
 
+  @Test
+  void anUpgradeFromLevelNineLosesNothingAndStopsNoNode() throws Exception {
+    upgradeUnderLoad(Release.V0_6);
+  }
+
   private void upgradeUnderLoad(Release release) throws Exception {
     Version released = Version.released(release, directory);
     Version current = Version.current();

@@ -54,8 +54,11 @@ public final class FeatureLevel {
   /** The commands, fields and rules of version 0.6. */
   public static final int VERSION_0_6 = 9;
 
+  /** The commands, fields and rules of version 0.7. */
+  public static final int VERSION_0_7 = 10;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = VERSION_0_6;
+  public static final int HIGHEST = VERSION_0_7;
 
   private FeatureLevel() {}
 

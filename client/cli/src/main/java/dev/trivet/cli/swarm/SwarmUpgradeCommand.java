@@ -19,12 +19,12 @@ import picocli.CommandLine.Option;
       "",
       "A node restarts only while the other two hold all data. The upgrade stops at the first failure."
           + " Its last step, finalizing, cannot be undone.",
-      "Example: trivet swarm upgrade --image trivet:0.6.0"
+      "Example: trivet swarm upgrade --image trivet:0.7.0"
     })
 final class SwarmUpgradeCommand implements Callable<Integer> {
   static final String IMAGE =
       "An image on the manager, or in a registry if the name has a slash (default: the image that"
-          + " this command runs in, or trivet:0.6.0, or else trivet:0.1).";
+          + " this command runs in, or trivet:0.7.0, or else trivet:0.1).";
 
   @Option(names = "--image", paramLabel = "IMAGE", description = IMAGE)
   private String image = "";
