@@ -58,8 +58,7 @@ final class ApiCompatibilityIT {
     options.setNewClassPath(current.stream().map(Path::toString).toList());
 
     List<JApiClass> classes =
-        new JarArchiveComparator(options)
-            .compare(archives(released), archives(current));
+        new JarArchiveComparator(options).compare(archives(released), archives(current));
 
     assertThat(classes)
         .extracting(JApiClass::getFullyQualifiedName)

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-
 /**
  * Every table of a node. The identifier is part of the state hash and the name is the column
  * family's: neither is ever changed or used again.
