@@ -1,22 +1,32 @@
 package dev.trivet.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
+import com.google.common.annotations.VisibleForTesting;
 import com.google.common.io.CountingInputStream;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.posix.Modes;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Scanner;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -24,15 +34,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a volume equal a local directory in several passes, of which only the last needs the
- * directory to be at rest. A pass reads the files whose inode or change time is new, sends the
- * blocks that differ, and reads those back. GNU find and tar read the directory, because Java
- * cannot list names in any encoding, nor read holes and ACLs. Confined to one thread, except for
- * {@link #readBytes}.
+ * directory to be at rest. A pass reads every file that is not settled, sends the blocks that
+ * differ, and reads those back. GNU find and tar read the directory, because Java cannot list names
+ * in any encoding, nor read holes and ACLs. Confined to one thread, except for {@link #readBytes}.
+ *
+ * <p>An unchanged listing alone proves nothing. A path is settled only while all of this holds:
+ *
+ * <ul>
+ *   <li>An archive has delivered it with the listed change time, and its listing is the same since.
+ *   <li>That time was old already, so no write was under way, and the next one sets another time.
+ *   <li>Its file system sets that time for a store into a clean page of a mapping, and was synced
+ *       before the file was read.
+ *   <li>It is its file's only name, in the directory and in the volume.
+ * </ul>
  */
 public final class DirectoryMirror implements AutoCloseable {
-  /** A store into a mapping sets the change time only if its page was clean, hence the sync. */
   private static final String LIST =
-      "sync -f . && exec find . -ignore_readdir_race ! -type s -printf '%y %n %D:%i:%C@ %p\\0'";
+      "exec find . -ignore_readdir_race ! -type s -printf '%y %n %D:%i:%s:%C@ %p\\0'";
+
+  /** Syncs the file system of a path, and fails unless that is known to keep change times. */
+  private static final String SYNC =
+      "case $(stat -f -c %T \"$0\") in ext2/ext3|xfs|btrfs) exec sync -f \"$0\";; *) exit 1;; esac";
 
   private static final String ARCHIVE =
       "exec tar --create --file=- --format=posix --numeric-owner --sparse --xattrs --xattrs-exclude=security.selinux --acls"
@@ -43,21 +65,60 @@ public final class DirectoryMirror implements AutoCloseable {
       Pattern.compile(
           "No such file or directory$|Not a directory$|file changed as we read it$|File shrank by|File removed before|socket ignored$|Exiting with failure status");
 
-  /** Two changes this close together may leave the same change time. */
-  private static final long TIME_STEP_SECONDS = 2;
+  /** A write sets the change time when it begins, and a large one may go on for a while. */
+  private static final Duration QUIET = Duration.ofMinutes(1);
 
-  private static final ByteString SETTLED = ByteString.copyFrom(new byte[] {0});
-  private static final ByteString UNSURE = ByteString.copyFrom(new byte[] {1});
+  /** What is known of a listed path. */
+  private enum State {
+    /** It must be read in this pass and in the next. */
+    UNSTEADY,
+    /** It must be read in this pass, which may settle it. */
+    STEADY,
+    /** This pass has read it as it was listed, and the next one must read it again. */
+    READ,
+    SETTLED
+  }
+
+  /**
+   * A path's state, and how it was listed.
+   *
+   * @param stamp DEVICE:INODE:SIZE:CHANGE_TIME
+   */
+  private record Listed(State state, String stamp) {
+    static Listed of(ByteString bytes) {
+      return new Listed(State.values()[bytes.byteAt(0)], bytes.substring(1).toString(ISO_8859_1));
+    }
+
+    /** Its length does not depend on the state, so a map keeps its order. */
+    @SuppressWarnings("EnumOrdinal") // The bytes do not outlive the process.
+    ByteString in(State other) {
+      return ArchiveEntry.bytes((char) other.ordinal() + stamp);
+    }
+
+    String device() {
+      return stamp.substring(0, stamp.indexOf(':'));
+    }
+
+    long changeTimeNanos() {
+      return new BigDecimal(stamp.substring(stamp.lastIndexOf(':') + 1))
+          .movePointRight(9)
+          .longValue();
+    }
+
+    boolean describes(ArchiveEntry entry) {
+      return entry.attributes().getChangeTimeNanos() == changeTimeNanos()
+          && (entry.type() != Modes.REGULAR
+              || !entry.hardLink().isEmpty()
+              || stamp.split(":", 4)[2].equals(Long.toString(entry.attributes().getSizeBytes())));
+    }
+  }
 
   private final Path directory;
   private final InstantSource clock;
   private final FileSession session;
   private final MirroredTree tree;
 
-  /**
-   * For each path of the last pass, parents first: whether it must be read again anyway, and its
-   * device, inode and change time.
-   */
+  /** The {@link Listed} of each path of the last pass, parents first. */
   private DiskMap listed = new DiskMap();
 
   private volatile @Nullable CountingInputStream archive;
@@ -91,18 +152,32 @@ public final class DirectoryMirror implements AutoCloseable {
    *     pass
    */
   public long copy(boolean isLast) throws IOException {
+    return copy(isLast, () -> {});
+  }
+
+  /** Like {@link #copy(boolean)}, with an action between the listing and the reading. */
+  @VisibleForTesting
+  public long copy(boolean isLast, Runnable afterListing) throws IOException {
     Path scratch = Files.createTempDirectory("trivet-adopt");
     Path changed = scratch.resolve("changed");
     Path errors = scratch.resolve("errors");
     try {
-      DiskMap now = list(isLast, errors);
+      Map<String, String> devices = new HashMap<>();
+      DiskMap now = list(isLast, devices, errors);
       try (DiskMap before = listed) {
         listed = now;
         followRenames(before);
         tree.retain(path -> now.contains(ArchiveEntry.bytes(path)));
         writeChanged(before, changed);
       }
-      long sent = send(changed, errors);
+      afterListing.run();
+      Set<String> synced = new HashSet<>();
+      for (Map.Entry<String, String> device : devices.entrySet()) {
+        if (sync(directory, device.getValue())) {
+          synced.add(device.getKey());
+        }
+      }
+      long sent = send(changed, synced, errors);
       if (isLast) {
         requireUnchanged(errors);
       }
@@ -115,20 +190,46 @@ public final class DirectoryMirror implements AutoCloseable {
     }
   }
 
-  private DiskMap list(boolean mustBeComplete, Path errors) throws IOException {
-    long settledSeconds = clock.instant().getEpochSecond() - TIME_STEP_SECONDS;
+  /** Whether a later pass skips the unchanged files of this directory's own file system. */
+  public static boolean skipsUnchangedFiles(Path directory) throws IOException {
+    return sync(directory, ".");
+  }
+
+  private static boolean sync(Path directory, String path) throws IOException {
+    // An argument could not have a name in any encoding.
+    Process process =
+        new ProcessBuilder("xargs", "-0", "sh", "-c", SYNC)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    try (OutputStream input = process.getOutputStream()) {
+      ArchiveEntry.bytes(path).writeTo(input);
+    }
+    return awaitExit(process) == 0;
+  }
+
+  /**
+   * Lists the directory.
+   *
+   * @param devices gets a path on each device
+   */
+  private DiskMap list(boolean mustBeComplete, Map<String, String> devices, Path errors)
+      throws IOException {
+    long quietSinceNanos = TimeUnit.MILLISECONDS.toNanos(clock.millis()) - QUIET.toNanos();
     Process find = start(LIST, "sh", errors);
     DiskMap found = new DiskMap();
     try (Scanner records = new Scanner(find.getInputStream(), ISO_8859_1).useDelimiter("\0")) {
       while (records.hasNext()) {
         String[] fields = records.next().split(" ", 4);
-        long changedSeconds = Long.parseLong(fields[2].replaceFirst(".*:(-?\\d+)\\..*", "$1"));
+        Listed file = new Listed(State.UNSTEADY, fields[2]);
         // Tar recognizes a hard link only if all its names are in one archive.
         boolean isLinked = !fields[0].equals("d") && !fields[1].equals("1");
-        found.put(
-            ArchiveEntry.bytes(fields[3]),
-            (isLinked || changedSeconds >= settledSeconds ? UNSURE : SETTLED)
-                .concat(ArchiveEntry.bytes(fields[2])));
+        boolean isSteady = !isLinked && file.changeTimeNanos() < quietSinceNanos;
+        found.put(ArchiveEntry.bytes(fields[3]), file.in(isSteady ? State.STEADY : State.UNSTEADY));
+        if (fields[0].equals("d") || fields[0].equals("f")) {
+          devices.putIfAbsent(file.device(), fields[3]);
+        }
       }
       if (awaitExit(find) != 0 && (mustBeComplete || found.size() == 0)) {
         throw new IOException(firstError(errors, _ -> true).orElse("find failed"));
@@ -164,19 +265,26 @@ public final class DirectoryMirror implements AutoCloseable {
 
   /** The device and inode in a value of {@link #listed}; empty for none. */
   private static ByteString inodeOf(@Nullable ByteString value) {
-    return value == null
-        ? ByteString.EMPTY
-        : value.substring(1, value.toString(ISO_8859_1).lastIndexOf(':'));
+    if (value == null) {
+      return ByteString.EMPTY;
+    }
+    String stamp = Listed.of(value).stamp();
+    return ArchiveEntry.bytes(stamp.substring(0, stamp.indexOf(':', stamp.indexOf(':') + 1)));
   }
 
   private void writeChanged(DiskMap before, Path file) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
       for (DiskMap.Entry entry : listed) {
         String path = entry.key().toString(ISO_8859_1);
+        Listed now = Listed.of(entry.value());
+        ByteString settled = now.in(State.SETTLED);
         // The root keeps the archive from being empty.
-        if (path.equals(".")
-            || !tree.contains(path)
-            || !SETTLED.concat(entry.value().substring(1)).equals(before.get(entry.key()))) {
+        if (!path.equals(".")
+            && now.state() == State.STEADY
+            && settled.equals(before.get(entry.key()))
+            && tree.contains(path)) {
+          listed.put(entry.key(), settled);
+        } else {
           entry.key().writeTo(out);
           out.write(0);
         }
@@ -184,14 +292,14 @@ public final class DirectoryMirror implements AutoCloseable {
     }
   }
 
-  private long send(Path changed, Path errors) throws IOException {
+  private long send(Path changed, Set<String> synced, Path errors) throws IOException {
     Process tar = start(ARCHIVE, changed.toString(), errors);
     try (InputStream output = tar.getInputStream()) {
       CountingInputStream counted = new CountingInputStream(output);
       archive = counted;
       long sent;
       try (TarReader reader = new TarReader(counted)) {
-        sent = tree.update(reader);
+        sent = tree.update(reader, (path, entry) -> noteRead(path, entry, synced));
       }
       Optional<String> error =
           awaitExit(tar) == 0
@@ -206,15 +314,26 @@ public final class DirectoryMirror implements AutoCloseable {
     }
   }
 
+  private void noteRead(String path, ArchiveEntry entry, Set<String> synced) {
+    ByteString key = ArchiveEntry.bytes(path);
+    Listed file = Listed.of(requireNonNull(listed.get(key)));
+    if (file.describes(entry)) {
+      boolean isSettled =
+          file.state() == State.STEADY && synced.contains(file.device()) && tree.isOnlyName(path);
+      listed.put(key, file.in(isSettled ? State.SETTLED : State.READ));
+    }
+  }
+
   private void requireUnchanged(Path errors) throws IOException {
-    try (DiskMap now = list(/* mustBeComplete= */ true, errors)) {
+    try (DiskMap now = list(/* mustBeComplete= */ true, new HashMap<>(), errors)) {
       for (DiskMap.Entry entry : now) {
         String path = entry.key().toString(ISO_8859_1);
+        Listed file = Listed.of(entry.value());
         ByteString before = listed.get(entry.key());
+        boolean isCopied =
+            file.in(State.SETTLED).equals(before) || file.in(State.READ).equals(before);
         // A removal changes its directory.
-        if (before == null
-            || !before.substring(1).equals(entry.value().substring(1))
-            || !tree.contains(path)) {
+        if (!isCopied || !tree.contains(path)) {
           throw ErrorCode.CHECK_FAILED.exception(
               "%s in %s has changed during the copy; stop whatever writes there, and run the command again"
                   .formatted(ArchiveEntry.quoted(path), directory));

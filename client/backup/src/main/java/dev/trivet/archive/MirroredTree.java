@@ -18,6 +18,7 @@ import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.SetXattr;
 import dev.trivet.proto.files.Xattr;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,9 @@ final class MirroredTree implements AutoCloseable {
    * The attributes of each inode. Its bytes of extended attributes only tell whether it has any.
    */
   private final DiskMap inodes = new DiskMap();
+
+  /** How many paths each inode has. */
+  private final DiskMap nameCounts = new DiskMap();
 
   /** The inodes that an entry of the present archive has got. */
   private DiskMap updated = new DiskMap();
@@ -85,6 +89,12 @@ final class MirroredTree implements AutoCloseable {
     return find(path) != null;
   }
 
+  /** If it is not, an update of another path may change this one. */
+  boolean isOnlyName(String path) {
+    Attributes file = find(path);
+    return file != null && DiskMap.bytes(1).equals(nameCounts.get(DiskMap.bytes(file.getInode())));
+  }
+
   /** Gives a regular file another path, if that has a directory. */
   void tryToMove(String from, String to) {
     Attributes file = find(from);
@@ -116,11 +126,17 @@ final class MirroredTree implements AutoCloseable {
   /**
    * Applies an archive, reads back what it has changed, and returns the bytes of data that were
    * sent.
+   *
+   * @param applied gets each entry that the volume now has, with its path
    */
-  long update(TarReader tar) {
+  long update(TarReader tar, BiConsumer<String, ArchiveEntry> applied) {
     long sent = 0;
     for (ArchiveEntry entry = tar.next(); entry != null; entry = tar.next()) {
-      sent += apply(entry, tar);
+      String path = entry.path().replaceFirst("/\\z", "");
+      sent += apply(path, entry, tar);
+      if (contains(path)) {
+        applied.accept(path, entry);
+      }
     }
     batch.flush();
     try (DiskMap written = updated) {
@@ -149,8 +165,7 @@ final class MirroredTree implements AutoCloseable {
             || found.getSizeBytes() == expected.getSizeBytes());
   }
 
-  private long apply(ArchiveEntry entry, TarReader tar) {
-    String path = entry.path().replaceFirst("/\\z", "");
+  private long apply(String path, ArchiveEntry entry, TarReader tar) {
     Attributes parent = find(parentOf(path));
     if (parent == null || ArchiveEntry.type(parent) != Modes.DIRECTORY) {
       // Its directory vanished while the archive was written. A later one has what is there then.
@@ -217,7 +232,7 @@ final class MirroredTree implements AutoCloseable {
               .setParent(parent.getInode())
               .setName(nameOf(path));
       change(parent, Operation.newBuilder().setLink(link));
-      paths.put(ArchiveEntry.bytes(path), DiskMap.bytes(target.getInode()));
+      assign(path, target.getInode());
     }
   }
 
@@ -238,7 +253,7 @@ final class MirroredTree implements AutoCloseable {
       removal.getUnlinkBuilder().setParent(parent.getInode()).setName(nameOf(path));
     }
     change(parent, removal);
-    paths.put(ArchiveEntry.bytes(path), DiskMap.bytes(REMOVED));
+    assign(path, REMOVED);
   }
 
   private void replaceXattrs(Attributes old, List<Xattr> wanted) {
@@ -290,8 +305,25 @@ final class MirroredTree implements AutoCloseable {
   }
 
   private void remember(String path, Attributes attributes) {
-    paths.put(ArchiveEntry.bytes(path), DiskMap.bytes(attributes.getInode()));
+    assign(path, attributes.getInode());
     inodes.put(DiskMap.bytes(attributes.getInode()), attributes.toByteString());
+  }
+
+  private void assign(String path, long inode) {
+    ByteString now = DiskMap.bytes(inode);
+    ByteString before = paths.update(ArchiveEntry.bytes(path), _ -> now);
+    if (!now.equals(before)) {
+      countName(now, 1);
+      if (before != null) {
+        countName(before, -1);
+      }
+    }
+  }
+
+  private void countName(ByteString inode, int step) {
+    var _ =
+        nameCounts.update(
+            inode, count -> DiskMap.bytes((count == null ? 0 : DiskMap.number(count)) + step));
   }
 
   private @Nullable Attributes find(String path) {
@@ -322,6 +354,7 @@ final class MirroredTree implements AutoCloseable {
     blocks.close();
     paths.close();
     inodes.close();
+    nameCounts.close();
     updated.close();
   }
 }

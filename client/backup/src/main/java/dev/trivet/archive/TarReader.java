@@ -147,6 +147,10 @@ final class TarReader implements Closeable {
             .setBirthTimeNanos(birthTime(header, pax))
             .setModifyTimeNanos(modified)
             .setAccessTimeNanos(accessed == null ? modified : accessed.to(TimeUnit.NANOSECONDS));
+    FileTime changed = header.getStatusChangeTime();
+    if (changed != null) {
+      attributes.setChangeTimeNanos(changed.to(TimeUnit.NANOSECONDS));
+    }
     List<Range> data = List.of();
     if (header.isLink()) {
       if (link.isEmpty()) {

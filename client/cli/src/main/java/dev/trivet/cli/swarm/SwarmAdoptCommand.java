@@ -221,6 +221,11 @@ final class SwarmAdoptCommand implements Callable<Integer> {
     }
 
     @Override
+    public boolean skipsUnchangedFiles(Path directory) throws IOException {
+      return DirectoryMirror.skipsUnchangedFiles(directory);
+    }
+
+    @Override
     public long exportVolume(TrivetClient client, String volume, OutputStream tar)
         throws IOException {
       return VolumeExport.write(client, volume, tar, this::warn).getEntries();

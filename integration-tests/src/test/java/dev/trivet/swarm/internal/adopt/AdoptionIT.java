@@ -123,7 +123,16 @@ final class AdoptionIT {
         .isEqualTo("unless-stopped");
     assertThat(server.shell("docker config ls")).doesNotContain("trivet-adopt");
 
-    server.shell("set +e\n" + wayBack(output)); // As in a user's shell.
+    // A proxy has joined the stack's network, and the files no longer resolve.
+    server.shell(
+        """
+        docker service create -d --no-resolve-image --name proxy --network blog-default --endpoint-mode dnsrr \\
+          --stop-signal KILL "$(docker images -q --no-trunc box)" sleep 1d
+        echo 'x-needed: ${UNSET:?}' >>blog/compose.yaml
+        """);
+    assertThat(server.shell(wayBack(output)))
+        .contains("keep the network blog-default, which proxy uses");
+    server.shell("docker service rm proxy; sed -i '$d' blog/compose.yaml");
 
     assertThat(server.shell("docker exec blog_db_1 cat /var/lib/db/table"))
         .isEqualTo("first\nsecond");
@@ -159,6 +168,9 @@ final class AdoptionIT {
         until docker ps -qf name=wiki_app.1 | grep -q .; do sleep 0.2; done
         """);
     in("wiki_app", "echo page >/cache/page");
+    String settings =
+        "docker service inspect -f '{{with .Spec.TaskTemplate}}{{.ContainerSpec.Image}} {{.ContainerSpec.Env}} {{.Placement.Constraints}}{{end}}' wiki_app";
+    String oldSettings = server.shell(settings);
 
     server.shell(
         "IMAGE=localhost:65536/wiki:1 trivet swarm adopt --from-stack wiki wiki.yml --yes");
@@ -179,8 +191,10 @@ final class AdoptionIT {
 
     assertThat(server.shell(state)).isEqualTo(before);
 
-    server.shell(
-        "IMAGE=localhost:65536/wiki:1 trivet swarm adopt --undo --from-stack wiki wiki.yml --yes");
+    // The shell lacks the file's variable.
+    server.shell("trivet swarm adopt --undo --from-stack wiki wiki.yml --yes");
+    assertThat(server.shell(settings)).isEqualTo(oldSettings);
+    assertThat(in("wiki_app", "cat /cache/page")).isEqualTo("page");
     assertThat(
             server.shell("docker service inspect -f '{{json .Spec}}' wiki_app; trivet volume ls"))
         .contains("wiki_data")

@@ -77,7 +77,13 @@ final class ComposeVersionsIT {
                 Map.of(),
                 Map.of(),
                 _ -> Optional.empty(),
-                new Inventory.Swarm("n1", Set.of(), 1500, Set.of())),
+                new Inventory.Swarm(
+                    new Inventory.Host("id1", "n1"),
+                    Set.of(),
+                    1500,
+                    Set.of(),
+                    _ -> false,
+                    _ -> false)),
             new Planner.Choices(project.name(), file.path(), List.of(), false));
     file.write(plan);
     file.check(variables);

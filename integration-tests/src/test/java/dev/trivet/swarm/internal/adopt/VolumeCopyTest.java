@@ -3,6 +3,7 @@ package dev.trivet.swarm.internal.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeExport;
@@ -14,11 +15,15 @@ import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.compose.Program;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -27,6 +32,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("system")
 final class VolumeCopyTest {
@@ -176,6 +183,91 @@ final class VolumeCopyTest {
     }
   }
 
+  /** Each is mounted inside the directory. A sync does not make tmpfs notice a store. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "mount -t tmpfs tmpfs source/db",
+        "truncate -s 16M disk; mkfs.ext4 -q disk; mount -o loop disk source/db"
+      })
+  void storesIntoAMappedFileAreCopiedFromEveryFileSystem(String mount, @TempDir Path directory)
+      throws IOException {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Path source = directory.resolve("source");
+    shell(directory, "mkdir -p source/db; " + mount);
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect();
+        Arena arena = Arena.ofConfined();
+        FileChannel file =
+            FileChannel.open(
+                source.resolve("db/count"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE)) {
+      var _ = client.volumes().create("copy", 0, false);
+      MemorySegment page = file.map(FileChannel.MapMode.READ_WRITE, 0, 4096, arena);
+      try (Archives.Mirror mirror = new Tar().mirror(client, "copy", source)) {
+        page.fill((byte) 1);
+        var _ = mirror.copy(false);
+        page.fill((byte) 2);
+
+        assertThat(mirror.copy(true)).isEqualTo(4096);
+      }
+    } finally {
+      shell(directory, "umount source/db");
+    }
+  }
+
+  @Test
+  void aFileThatWasAHardLinkKeepsItsOwnContent(@TempDir Path directory) throws IOException {
+    Path source = Files.createDirectory(directory.resolve("source"));
+    shell(source, "echo monday >report; ln report report.monday");
+
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect()) {
+      var _ = client.volumes().create("copy", 0, false);
+      try (DirectoryMirror mirror = new DirectoryMirror(client, "copy", source, LATER)) {
+        var _ = mirror.copy(false);
+        shell(source, "sleep 0.02; rm report; echo tuesday >report");
+        var _ = mirror.copy(false, () -> shell(source, "rm report"));
+        shell(source, "echo wednesday >report");
+        var _ = mirror.copy(true);
+      }
+
+      assertThat(
+              new VolumeCopy(client, new Tar(), new Steps(_ -> {}, Duration.ofMinutes(1), false))
+                  .compare(source, "copy"))
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void aFileThatWasHiddenWhileItWasDueIsReadLater(@TempDir Path directory) throws IOException {
+    Path source = Files.createDirectory(directory.resolve("source"));
+    shell(source, "mkdir dir; echo old >dir/file");
+    try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1);
+        TrivetClient client =
+            TrivetClient.builder(List.of(cluster.endpoint()))
+                .deadline(Duration.ofSeconds(30))
+                .connect()) {
+      var _ = client.volumes().create("copy", 0, false);
+      try (DirectoryMirror mirror = new DirectoryMirror(client, "copy", source, LATER)) {
+        var _ = mirror.copy(false);
+        shell(source, "sleep 0.02; echo new >dir/file");
+        var _ = mirror.copy(false, () -> shell(source, "mv dir hidden"));
+        shell(source, "mv hidden dir");
+
+        assertThat(mirror.copy(true)).isEqualTo(4);
+      }
+    }
+  }
+
   @Test
   void aStaleCopyIsUpdatedUnlessTheStackMayHaveWrittenToIt(@TempDir Path directory)
       throws IOException {
@@ -254,6 +346,11 @@ final class VolumeCopyTest {
           mirror.close();
         }
       };
+    }
+
+    @Override
+    public boolean skipsUnchangedFiles(Path directory) throws IOException {
+      return DirectoryMirror.skipsUnchangedFiles(directory);
     }
 
     @Override

@@ -72,7 +72,7 @@ public final class Adoption {
   private final StackFile file;
   private final String stack;
   private final OldContainers old;
-  private final WayBack wayBack;
+  private final ComposeProject.Source source;
   private final String nodeId;
 
   private Adoption(
@@ -83,44 +83,73 @@ public final class Adoption {
     this.request = request;
     this.deployment = deployment;
     this.project = project;
-    this.stack = request.stack().isEmpty() ? project.name() : request.stack();
-    this.file =
-        new StackFile(
-            Objects.requireNonNullElse(
-                request.stackFile(), project.directory().resolve(stack + ".stack.yml")),
-            stack);
+    this.source = request.source().named(project.name());
+    this.file = fileOf(request, source);
+    this.stack = file.stack();
     this.old = new OldContainers(session, project);
-    this.wayBack = new WayBack(session, project, request.source(), file);
+
     this.nodeId = session.managerId();
   }
 
   /** A dry run ends once the stack file is written and swarm has accepted it. */
   public static Result run(SwarmSession session, Request request, Archives archives, User user) {
-    Adoption adoption = prepare(session, request);
+    Deployment deployment = requireDeployment(session);
+    ComposeProject project =
+        ComposeProject.resolve(sourceOf(session, request), environmentOf(session));
+    Adoption adoption = new Adoption(session, request, deployment, project);
     return RunLock.hold(adoption.stack, () -> adoption.run(archives, user));
   }
 
-  /** Goes back to the old containers and data, from a finished or an unfinished adoption. */
+  /** Goes back to the old settings and data, from a finished or an unfinished adoption. */
   public static Result undo(SwarmSession session, Request request, Archives archives, User user) {
-    Adoption adoption = prepare(session, request);
-    return RunLock.hold(adoption.stack, () -> adoption.undo(archives, user));
+    Deployment deployment = requireDeployment(session);
+    ComposeProject.Source given = sourceOf(session, request);
+    ComposeProject.Source source =
+        given.name().isEmpty()
+            ? given.named(ComposeProject.resolve(given, environmentOf(session)).name())
+            : given;
+    StackFile file = fileOf(request, source);
+    return RunLock.hold(
+        file.stack(),
+        () -> {
+          new WayBack(session, source, file)
+              .run(
+                  user,
+                  steps -> {
+                    try (ClusterConnection cluster = connect(session, deployment);
+                        NewVolumes volumes =
+                            new NewVolumes(cluster.client(), archives, session.progress())) {
+                      var _ = cluster.logIn();
+                      steps.accept(volumes);
+                    }
+                  });
+          return new Result(file.stack(), file.path(), file.deployCommand(), List.of());
+        });
   }
 
-  private static Adoption prepare(SwarmSession session, Request request) {
+  private static Deployment requireDeployment(SwarmSession session) {
     if (!(session.options().manager() instanceof DaemonAddress.Unix)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the command reads the data from the disk, so run it on the server that has it, not through ssh://");
     }
-    Deployment deployment = Deployment.require(session);
+    return Deployment.require(session);
+  }
+
+  /** Its name is empty only if neither the user nor a container tells it. */
+  private static ComposeProject.Source sourceOf(SwarmSession session, Request request) {
     ComposeProject.Source source = request.source();
-    if (source.name().isEmpty()) {
-      source =
-          source.named(OldContainers.projectIn(session.manager(), source.directory()).orElse(""));
-    }
-    ComposeProject project = ComposeProject.resolve(source, environmentOf(session));
-    Adoption adoption = new Adoption(session, request, deployment, project);
-    adoption.checkName();
-    return adoption;
+    return source.name().isEmpty()
+        ? source.named(OldContainers.projectIn(session.manager(), source.directory()).orElse(""))
+        : source;
+  }
+
+  private static StackFile fileOf(Request request, ComposeProject.Source source) {
+    String stack = request.stack().isEmpty() ? source.name() : request.stack();
+    checkName(stack);
+    return new StackFile(
+        Objects.requireNonNullElse(
+            request.stackFile(), source.directory().resolve(stack + ".stack.yml")),
+        stack);
   }
 
   private static Map<String, String> environmentOf(SwarmSession session) {
@@ -128,10 +157,14 @@ public final class Adoption {
   }
 
   private Result run(Archives archives, User user) {
-    Optional<Checkpoint> earlier = readCheckpoint();
+    Optional<Checkpoint> earlier = Checkpoint.read(daemon, stack, origin());
     List<Container> containers = old.find();
     Result result =
-        new Result(stack, file.path(), file.deployCommand(), List.of(wayBack.command()));
+        new Result(
+            stack,
+            file.path(),
+            file.deployCommand(),
+            List.of(new WayBack(session, source, file).command()));
     if (earlier.isPresent() && isDeployed(earlier.get())) {
       if (!project.isStack()) {
         requireCurrentCopy(earlier.get(), containers);
@@ -157,7 +190,8 @@ public final class Adoption {
             new Planner.Choices(stack, file.path(), request.keptLocal(), request.wantsSpares()));
     List<Container> stopped = old.toStop(plan, containers);
     present(plan, containers, stopped, user);
-    try (ClusterConnection cluster = connect();
+    presentCopy(plan, archives, user::show);
+    try (ClusterConnection cluster = connect(session, deployment);
         NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
       String owner = cluster.logIn() ? driverUser() : "";
       Checkpoint checkpoint = claimVolumes(plan, earlier, jobs, volumes);
@@ -172,13 +206,14 @@ public final class Adoption {
         }
         Images.copy(session, deployment.usableServers(), plan.localImages());
         Images.pull(session, deployment.usableServers(), plan.registryImages());
+        saveOldSettings(plan, checkpoint, earlier);
         withWayBack(result, user, () -> move(plan, checkpoint, volumes, owner));
       }
     }
     return result;
   }
 
-  private ClusterConnection connect() {
+  private static ClusterConnection connect(SwarmSession session, Deployment deployment) {
     return new ClusterConnection(
         session, deployment.hosts(), Credentials.read(session, deployment));
   }
@@ -193,6 +228,20 @@ public final class Adoption {
         project.isStack() || earlier.filter(Checkpoint::mayBeInUse).isPresent(),
         environmentOf(session));
     return document;
+  }
+
+  private void saveOldSettings(Plan plan, Checkpoint checkpoint, Optional<Checkpoint> earlier) {
+    List<Container> stopped = old.toStop(plan, old.find());
+    OldSettings now =
+        project.isStack()
+            ? OldSettings.ofStack(
+                checkpoint,
+                stack,
+                OldContainers.servicesOf(session, stack).stream().map(Service::spec).toList(),
+                stopped,
+                session.swarm().nodes().size() > 1 ? nodeId : "")
+            : OldSettings.ofProject(checkpoint, project, stopped);
+    file.save(earlier.flatMap(_ -> file.readOldSettings(origin())).map(now::resuming).orElse(now));
   }
 
   private void move(Plan plan, Checkpoint checkpoint, NewVolumes volumes, String owner) {
@@ -217,24 +266,6 @@ public final class Adoption {
             .toList());
     copied.write(daemon, stack);
     deploy();
-  }
-
-  private Result undo(Archives archives, User user) {
-    Checkpoint checkpoint = readCheckpoint().orElseGet(() -> wayBack.ofFinished(origin()));
-    var _ = wayBack.requireOldContainers(old);
-    if (!progress.isDryRun()) {
-      user.confirm(
-          "Go back to the old data of %s%s?"
-              .formatted(
-                  project.name(),
-                  checkpoint.mayBeInUse() ? ", without what the stack has written" : ""));
-      try (ClusterConnection cluster = connect();
-          NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
-        var _ = cluster.logIn();
-        wayBack.run(checkpoint, old, volumes, environmentOf(session));
-      }
-    }
-    return new Result(stack, file.path(), file.deployCommand(), List.of());
   }
 
   /** Once the containers are stopped, only the checkpoint tells. */
@@ -276,11 +307,10 @@ public final class Adoption {
   }
 
   private String origin() {
-    return "the %s %s on the server %s"
-        .formatted(project.isStack() ? "stack" : "project", project.name(), nodeId);
+    return Checkpoint.originOf(source, nodeId);
   }
 
-  private void checkName() {
+  private static void checkName(String stack) {
     if (!stack.matches("[a-zA-Z0-9][\\w-]{0,29}")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "'%s' cannot be the stack's name; give --stack up to 30 letters, digits, '-' and '_'"
@@ -289,16 +319,6 @@ public final class Adoption {
     if (Set.of(Deployment.STACK, Deployment.DRIVER_STACK).contains(stack)) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the stack " + stack + " is Trivet's own");
     }
-  }
-
-  private Optional<Checkpoint> readCheckpoint() {
-    Optional<Checkpoint> checkpoint = Checkpoint.read(daemon, stack);
-    if (checkpoint.isPresent() && !checkpoint.get().origin().equals(origin())) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "the adoption of %s as the stack %s is unfinished; finish it, or run 'docker config rm %s'"
-              .formatted(checkpoint.get().origin(), stack, Checkpoint.nameOf(stack)));
-    }
-    return checkpoint;
   }
 
   private boolean isDeployed(Checkpoint checkpoint) {
@@ -351,7 +371,26 @@ public final class Adoption {
             Optional.of(name)
                 .filter(each -> each.matches("\\w[\\w.:/@-]*"))
                 .map(each -> session.docker().findImage(each)),
-        new Inventory.Swarm(session.swarm().node(nodeId).hostname(), networks, mtu, ports));
+        new Inventory.Swarm(
+            new Inventory.Host(nodeId, session.swarm().node(nodeId).hostname()),
+            networks,
+            mtu,
+            ports,
+            image -> daemon.send("GET", "/distribution/" + image + "/json", null).isOk(),
+            this::hasOneWriter));
+  }
+
+  private boolean hasOneWriter(String name) {
+    try (ClusterConnection cluster = connect(session, deployment)) {
+      var _ = cluster.logIn();
+      var volume = cluster.client().volumes().get(name);
+      return !volume.getShared() && !volume.getSpares();
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Shows the plan, writes its files, and fails unless it can be carried out. */
@@ -389,12 +428,15 @@ public final class Adoption {
             .map(server -> server.hostname() + " has no volume driver; see 'trivet swarm status'")
             .toList());
     VolumeCopy.requirePrograms();
+  }
+
+  private static void presentCopy(Plan plan, Archives archives, Consumer<String> show) {
     List<String> data = new ArrayList<>();
     double seconds = RESTART_SECONDS;
     for (Plan.Volume volume : plan.volumes()) {
       VolumeCopy.Size size = VolumeCopy.measure(NewVolumes.sourceOf(volume));
       data.add(volume.name() + ": " + size);
-      seconds += size.lastPassSeconds();
+      seconds += VolumeCopy.lastPassSeconds(archives, NewVolumes.sourceOf(volume), size);
     }
     section(show, "Data to copy while the containers run", data);
     section(
@@ -468,8 +510,8 @@ public final class Adoption {
 
   private void deploy() {
     progress.change("deploy the stack " + stack, () -> file.deploy(environmentOf(session)));
-    progress.await("the services run", new Rollout(session, stack)::problems);
-    old.removeHolders();
+    progress.await("the services run", new Rollout(session, stack, _ -> true)::problems);
+    OldContainers.removeHolders(daemon, project.name());
     Checkpoint.remove(daemon, stack);
   }
 }

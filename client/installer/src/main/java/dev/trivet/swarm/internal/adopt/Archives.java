@@ -26,6 +26,9 @@ public interface Archives {
   /** The volume must exist, and may have an earlier copy. */
   Mirror mirror(TrivetClient client, String volume, Path directory);
 
+  /** Whether the last pass reads only the files that have changed, and not all. */
+  boolean skipsUnchangedFiles(Path directory) throws IOException;
+
   /** Writes a tar archive, and returns the number of its entries. */
   long exportVolume(TrivetClient client, String volume, OutputStream tar) throws IOException;
 }

@@ -2,10 +2,12 @@ package dev.trivet.swarm.internal.adopt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.docker.internal.api.SwarmConfig;
+import dev.trivet.swarm.internal.compose.ComposeProject;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,23 @@ record Checkpoint(
     return "trivet-adopt-" + stack;
   }
 
-  static Optional<Checkpoint> read(Daemon manager, String stack) {
+  static String originOf(ComposeProject.Source source, String nodeId) {
+    return "the %s %s on the server %s"
+        .formatted(source.isStack() ? "stack" : "project", source.name(), nodeId);
+  }
+
+  /** Fails if the stack's unfinished adoption has another origin. */
+  static Optional<Checkpoint> read(Daemon manager, String stack, String origin) {
+    Optional<Checkpoint> checkpoint = read(manager, stack);
+    if (checkpoint.isPresent() && !checkpoint.get().origin().equals(origin)) {
+      throw ErrorCode.CHECK_FAILED.exception(
+          "the adoption of %s as the stack %s is unfinished; finish it, or run 'docker config rm %s'"
+              .formatted(checkpoint.get().origin(), stack, nameOf(stack)));
+    }
+    return checkpoint;
+  }
+
+  private static Optional<Checkpoint> read(Daemon manager, String stack) {
     return find(manager, stack)
         .map(config -> Json.parse(config.labels().getOrDefault(LABEL, "")))
         .map(

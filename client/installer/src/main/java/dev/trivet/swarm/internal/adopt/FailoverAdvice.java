@@ -125,9 +125,7 @@ final class FailoverAdvice {
     }
     restartQuickly(service);
     if (volumes.stream().anyMatch(volume -> !volume.isShared())) {
-      // The volume has one mount at a time.
-      deploy.child("update_config").put("order", "stop-first");
-      deploy.child("rollback_config").put("order", "stop-first");
+      stopFirst(service);
     }
     if (!volumes.isEmpty() && !service.isPinned) {
       unpin(service);
@@ -143,6 +141,12 @@ final class FailoverAdvice {
     if (volumes.stream().anyMatch(Plan.Volume::hasSpares)) {
       addSpares(service);
     }
+  }
+
+  /** An exclusive volume has one writing container, also during an update. */
+  static void stopFirst(Draft service) {
+    service.target.child("deploy", "update_config").put("order", "stop-first");
+    service.target.child("deploy", "rollback_config").put("order", "stop-first");
   }
 
   private void addSpares(Draft service) {
@@ -176,6 +180,11 @@ final class FailoverAdvice {
     }
   }
 
+  /** Whether a constraint names one server. */
+  static boolean isPin(String constraint) {
+    return PIN.matcher(constraint).matches();
+  }
+
   private void unpin(Draft service) {
     Json placement = service.target.at("deploy", "placement");
     List<String> constraints = placement.texts("constraints");
@@ -184,7 +193,7 @@ final class FailoverAdvice {
           "%s: the constraint '%s' %s",
           service.name,
           constraint,
-          PIN.matcher(constraint).matches()
+          isPin(constraint)
               ? "is removed, so that it can move"
               : "stays, and limits where it can move");
     }

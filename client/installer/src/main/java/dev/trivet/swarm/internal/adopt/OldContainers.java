@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -40,7 +39,7 @@ final class OldContainers {
   private static final long KILLED = 137;
 
   /** These restart policies would start a stopped container with Docker, beside the stack. */
-  private static final Map<String, String> POLICIES_WHILE_STOPPED =
+  static final Map<String, String> POLICIES_WHILE_STOPPED =
       Map.of("always", "unless-stopped", "on-failure", "no");
 
   private final SwarmSession session;
@@ -83,13 +82,23 @@ final class OldContainers {
         }
       }
     } else {
-      // A container inherits the project's label from an image that Compose has built.
-      labelled(daemon, PROJECT_LABEL + "=" + project.name()).stream()
-          .filter(each -> each.label("com.docker.compose.oneoff").equals("False"))
-          .forEach(each -> found.add(inspect(each, each.label("com.docker.compose.service"))));
+      found.addAll(ofProject(session, project.name()));
     }
     found.sort(Comparator.comparing(Container::name));
     return found;
+  }
+
+  /** The containers of a Compose project's services. */
+  static List<Container> ofProject(SwarmSession session, String name) {
+    // A container inherits the project's label from an image that Compose has built.
+    return labelled(session.manager(), PROJECT_LABEL + "=" + name).stream()
+        .filter(each -> each.label("com.docker.compose.oneoff").equals("False"))
+        .map(
+            each ->
+                new Container(
+                    each.label("com.docker.compose.service"),
+                    session.docker().container(each.id())))
+        .toList();
   }
 
   private Container inspect(ContainerSummary summary, String service) {
@@ -97,11 +106,11 @@ final class OldContainers {
   }
 
   /** See {@link Inventory}. */
-  Map<String, String> elsewhere(String nodeId) {
+  Map<String, Inventory.Host> elsewhere(String nodeId) {
     Map<String, String> hostnames =
         session.swarm().nodes().stream()
             .collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostname));
-    Map<String, String> servers = new HashMap<>();
+    Map<String, Inventory.Host> servers = new HashMap<>();
     for (Service service :
         project.isStack() ? servicesOf(session, project.name()) : List.<Service>of()) {
       List<Task> tasks = session.swarm().tasks(service);
@@ -112,7 +121,8 @@ final class OldContainers {
               task ->
                   servers.put(
                       service.name().substring(project.name().length() + 1),
-                      hostnames.getOrDefault(task.nodeId(), task.nodeId())));
+                      new Inventory.Host(
+                          task.nodeId(), hostnames.getOrDefault(task.nodeId(), task.nodeId()))));
     }
     return servers;
   }
@@ -261,35 +271,9 @@ final class OldContainers {
   }
 
   /** Their volumes stay. */
-  void removeHolders() {
-    labelled(daemon, HOLDER_LABEL + "=" + project.name())
+  static void removeHolders(Daemon daemon, String stack) {
+    labelled(daemon, HOLDER_LABEL + "=" + stack)
         .forEach(holder -> daemon.delete("/containers/" + holder.id()));
-  }
-
-  /**
-   * Starts stopped containers of a project, databases first, with the restart policies of its
-   * files.
-   */
-  void start(List<Container> containers, Set<String> jobs) {
-    for (Container container :
-        containers.stream().sorted(Comparator.comparing(this::isDatabase).reversed()).toList()) {
-      String path = "/containers/" + container.id();
-      String[] policy =
-          project.model().text("services", container.service(), "restart").split(":", 2);
-      if (POLICIES_WHILE_STOPPED.containsKey(policy[0])) {
-        long retries = policy.length == 2 ? Long.parseLong(policy[1].strip()) : 0;
-        daemon.post(
-            path + "/update",
-            Json.of(
-                Map.of("RestartPolicy", Map.of("Name", policy[0], "MaximumRetryCount", retries))));
-      }
-      if (!container.isRunning() && !jobs.contains(container.service())) {
-        session
-            .progress()
-            .change(
-                "start " + container.name(), () -> daemon.require("POST", path + "/start", null));
-      }
-    }
   }
 
   /** The files from which Compose has made the containers, but which are not among these. */

@@ -168,6 +168,9 @@ public final class Planner {
         image.digests().stream()
             .filter(each -> each.startsWith(repository + "@") && !each.startsWith(LOCAL_REGISTRY))
             .filter(_ -> project.isStack() || !service.source.has("build"))
+            // The containerd image store gives every image its id as a digest, also a local one.
+            .filter(
+                each -> !each.endsWith("@" + image.id()) || inventory.swarm().canPull().test(each))
             .findFirst();
     if (digest.isPresent()) {
       name = tagged + digest.get().substring(repository.length());

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Watches the services of a stack that was just deployed. */
@@ -20,16 +21,22 @@ final class Rollout {
 
   private final SwarmSession session;
   private final String stack;
+  private final Predicate<String> isAwaited;
   private final Map<String, Long> runningSince = new HashMap<>();
 
-  Rollout(SwarmSession session, String stack) {
+  /** Watches those whose names pass the test. */
+  Rollout(SwarmSession session, String stack, Predicate<String> isAwaited) {
+    this.isAwaited = isAwaited;
     this.session = session;
     this.stack = stack;
   }
 
   /** Empty once every service runs, or as a job has ended. */
   List<String> problems() {
-    return OldContainers.servicesOf(session, stack).stream().flatMap(this::problemOf).toList();
+    return OldContainers.servicesOf(session, stack).stream()
+        .filter(service -> isAwaited.test(service.name()))
+        .flatMap(this::problemOf)
+        .toList();
   }
 
   private Stream<String> problemOf(Service service) {

@@ -11,11 +11,13 @@ import dev.trivet.swarm.internal.compose.Program;
 import dev.trivet.swarm.internal.compose.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.yaml.snakeyaml.error.YAMLException;
 
@@ -30,8 +32,49 @@ public record StackFile(Path path, String stack) {
   private static final String MARK = "# Written by 'trivet swarm adopt'. Keep this line: ";
 
   public Path variables() {
+    return sibling(".env");
+  }
+
+  /** The file of the {@link OldSettings}. */
+  Path oldSettings() {
+    return sibling(".undo");
+  }
+
+  private Path sibling(String extension) {
     return path.resolveSibling(
-        String.valueOf(path.getFileName()).replaceFirst("\\.ya?ml$", "") + ".env");
+        String.valueOf(path.getFileName()).replaceFirst("\\.ya?ml$", "") + extension);
+  }
+
+  void save(OldSettings settings) {
+    try {
+      replace(oldSettings(), settings.toJson() + "\n");
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot write " + oldSettings() + ": " + e, e);
+    }
+  }
+
+  /** Empty unless an adoption of this origin has saved them. */
+  Optional<OldSettings> readOldSettings(String origin) {
+    try {
+      String[] parts = Files.readString(oldSettings()).split("\n", 2);
+      if (parts.length < 2 || !parts[0].equals(markOf(parts[1]))) {
+        throw new IOException("it is damaged, or was edited");
+      }
+      return Optional.of(OldSettings.parse(Json.parse(parts[1])))
+          .filter(settings -> settings.origin().equals(origin));
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot read " + oldSettings() + ": " + e.getMessage(), e);
+    }
+  }
+
+  void removeOldSettings() {
+    try {
+      Files.deleteIfExists(oldSettings());
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot remove " + oldSettings() + ": " + e, e);
+    }
   }
 
   /**

@@ -2,34 +2,102 @@ package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.DockerNetwork;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.internal.SwarmSession;
+import io.grpc.Deadline;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
-/** Removes a stack as {@code docker stack rm} does, and waits until nothing of it is left. */
+/** Removes a stack as {@code docker stack rm} does, and waits for that. */
 final class StackRemoval {
+  private static final List<String> REST = List.of("configs", "secrets", "networks");
+
+  /** Swarm rejects the removal of a network until it has forgotten the tasks on it. */
+  private static final long RELEASE_SECONDS = 30;
+
   private StackRemoval() {}
 
+  /** Waits until nothing of the stack is left. */
   static void run(SwarmSession session, String stack) {
-    session.progress().await("the stack " + stack + " is gone", () -> attempt(session, stack));
+    removeServices(session, stack);
+    session
+        .progress()
+        .await("the stack " + stack + " is gone", () -> remove(session, stack, REST, Map.of()));
   }
 
-  private static List<String> attempt(SwarmSession session, String stack) {
-    Daemon manager = session.manager();
-    String query = Daemon.filter("label", OldContainers.STACK_LABEL + "=" + stack);
-    List<String> left = new ArrayList<>();
-    for (String kind : List.of("services", "configs", "secrets", "networks")) {
-      for (Json object : manager.get("/" + kind + "?" + query).list()) {
-        // Swarm rejects the removal of a network until the tasks on it are gone.
-        var _ =
-            manager.send(
-                "DELETE", "/" + kind + "/" + object.text(object.has("ID") ? "ID" : "Id"), null);
-        left.add("it has " + kind);
+  /** Waits until the services and their containers on this server are gone. */
+  static void removeServices(SwarmSession session, String stack) {
+    session
+        .progress()
+        .await(
+            "the services of " + stack + " are gone",
+            () -> {
+              List<String> left =
+                  new ArrayList<>(remove(session, stack, List.of("services"), Map.of()));
+              session
+                  .docker()
+                  .containers(queryFor(stack))
+                  .forEach(each -> left.add(each.name() + " runs"));
+              return left;
+            });
+  }
+
+  /** Removes the stack's configs, secrets and networks, and names those that are still in use. */
+  static void removeRest(SwarmSession session, String stack) {
+    Map<String, String> users = new HashMap<>();
+    for (Service service : session.swarm().services()) {
+      service.spec().networks().forEach(network -> users.put(network, service.name()));
+    }
+    for (DockerNetwork network : session.docker().networks(queryFor(stack))) {
+      if (users.containsKey(network.id())) {
+        session
+            .progress()
+            .say(
+                "keep the network %s, which %s uses"
+                    .formatted(network.name(), users.get(network.id())));
       }
     }
-    if (!session.docker().containers(query).isEmpty()) {
-      left.add("it has containers");
+    Deadline deadline = Deadline.after(RELEASE_SECONDS, TimeUnit.SECONDS);
+    session
+        .progress()
+        .await(
+            "the stack " + stack + " is gone",
+            () -> {
+              List<String> left = remove(session, stack, REST, users);
+              if (deadline.isExpired()) {
+                left.forEach(reason -> session.progress().say("warning: " + reason));
+                return List.of();
+              }
+              return left;
+            });
+  }
+
+  /**
+   * Returns why objects were not removed.
+   *
+   * @param kept has the ids of the objects that stay as its keys
+   */
+  private static List<String> remove(
+      SwarmSession session, String stack, List<String> kinds, Map<String, String> kept) {
+    Daemon manager = session.manager();
+    List<String> left = new ArrayList<>();
+    for (String kind : kinds) {
+      for (Json object : manager.get("/" + kind + "?" + queryFor(stack)).list()) {
+        String id = object.text(object.has("ID") ? "ID" : "Id");
+        if (!kept.containsKey(id)) {
+          Daemon.Reply reply = manager.send("DELETE", "/" + kind + "/" + id, null);
+          left.add(reply.isOk() ? "it has " + kind : reply.message());
+        }
+      }
     }
     return left.stream().distinct().toList();
+  }
+
+  private static String queryFor(String stack) {
+    return Daemon.filter("label", OldContainers.STACK_LABEL + "=" + stack);
   }
 }

@@ -34,6 +34,9 @@ final class Storage {
   /** By the directory that is copied, or by the label if there is none. */
   private final Map<String, NewVolume> volumes = new LinkedHashMap<>();
 
+  /** The services that write each volume that is Trivet's already, by its name. */
+  private final Map<String, Set<Draft>> writers = new LinkedHashMap<>();
+
   /** The data of a mount. Its label is what the plan shows, and what --keep-local takes. */
   private record Data(String label, String key, @Nullable Path directory) {}
 
@@ -51,8 +54,7 @@ final class Storage {
     }
 
     boolean isShared() {
-      return users.size() > 1
-          || users.stream().anyMatch(user -> user.isGlobal() || user.replicas() > 1);
+      return areSeveralContainers(users);
     }
 
     Set<String> services() {
@@ -186,6 +188,9 @@ final class Storage {
       definition.put("external", true);
     }
     definitions.put(key, definition);
+    if (driver.equals(Deployment.DRIVER) && !mount.isReadOnly()) {
+      writers.computeIfAbsent(name, _ -> new LinkedHashSet<>()).add(service);
+    }
     Json item = mount.from("volume", key, false);
     if (isChosen) {
       pin(service, mount, item, name);
@@ -245,11 +250,11 @@ final class Storage {
                 && FailoverAdvice.canHaveSpares(service)
                 && hasFiles(directory));
     service.append(mount.from("volume", volume.key, skipsImageFiles), "volumes");
-    String server = inventory.elsewhere().get(service.name);
+    Inventory.Host server = inventory.elsewhere().get(service.name);
     if (server != null) {
       findings.obstacle(
           "%s: its data at %s is on %s; run the command there, or leave it with --keep-local %s",
-          service.name, mount.target(), server, Names.quote(data.label()));
+          service.name, mount.target(), server.name(), Names.quote(data.label()));
     } else if (directory == null) {
       findings.mismatch("%s: %s does not exist on this server", service.name, data.label());
     }
@@ -284,11 +289,13 @@ final class Storage {
   }
 
   private void pin(Draft service, Mount mount, Json item, String label) {
-    String server = inventory.elsewhere().getOrDefault(service.name, inventory.swarm().hostname());
+    Inventory.Host server =
+        inventory.elsewhere().getOrDefault(service.name, inventory.swarm().host());
     service.isPinned = true;
-    service.append("node.hostname == " + server, "deploy", "placement", "constraints");
-    keep(service, mount, item, label + " stays on " + server);
-    findings.note("%s: it is pinned to %s, and does not survive that server", service.name, server);
+    service.append("node.id == " + server.id(), "deploy", "placement", "constraints");
+    keep(service, mount, item, label + " stays on " + server.name());
+    findings.note(
+        "%s: it is pinned to %s, and does not survive that server", service.name, server.name());
   }
 
   private void keep(Draft service, Mount mount, Json item, String fate) {
@@ -334,6 +341,7 @@ final class Storage {
         .forEach(
             given ->
                 findings.obstacle("--keep-local %s names no data that would be copied", given));
+    writers.forEach(this::checkWriters);
     List<Plan.Volume> planned = new ArrayList<>();
     for (NewVolume volume : volumes.values()) {
       Path directory = volume.data.directory();
@@ -354,6 +362,25 @@ final class Storage {
           new Plan.Volume(volume.name, directory, volume.isShared(), hasSpares, volume.services()));
     }
     return planned;
+  }
+
+  private static boolean areSeveralContainers(Set<Draft> services) {
+    return services.size() > 1
+        || services.stream().anyMatch(each -> each.isGlobal() || each.replicas() > 1);
+  }
+
+  private void checkWriters(String volume, Set<Draft> services) {
+    if (!inventory.swarm().hasOneWriter().test(volume)) {
+      return;
+    }
+    services.forEach(FailoverAdvice::stopFirst);
+    if (areSeveralContainers(services)) {
+      findings.obstacle(
+          "%s: several containers would write the exclusive volume %s; leave one of them, or share it with 'trivet volume update --shared %s'",
+          services.stream().map(each -> each.name).collect(Collectors.joining(" and ")),
+          volume,
+          volume);
+    }
   }
 
   private void share(NewVolume volume) {

@@ -55,9 +55,10 @@ final class VolumeCopy {
    * @param activeBytes of the files that have changed lately, and so probably will again
    */
   record Size(long entries, long bytes, long activeBytes) {
-    /** The last pass lists everything twice, and reads the files that have changed. */
-    double lastPassSeconds() {
-      return (double) entries / ENTRIES_PER_SECOND + (double) activeBytes / BYTES_PER_SECOND;
+    /** The last pass lists everything twice, and reads the files that may have changed. */
+    double lastPassSeconds(boolean skipsUnchangedFiles) {
+      return (double) entries / ENTRIES_PER_SECOND
+          + (double) (skipsUnchangedFiles ? activeBytes : bytes) / BYTES_PER_SECOND;
     }
 
     @Override
@@ -99,6 +100,16 @@ final class VolumeCopy {
           "cannot read all of %s; run the command as root on its server: %s"
               .formatted(directory, e),
           e);
+    }
+  }
+
+  /** Estimates the time of the last pass over a directory of this size. */
+  static double lastPassSeconds(Archives archives, Path directory, Size size) {
+    try {
+      return size.lastPassSeconds(archives.skipsUnchangedFiles(directory));
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot examine %s: %s".formatted(directory, e.getMessage()), e);
     }
   }
 

@@ -8,7 +8,8 @@
  * dev.trivet.swarm.internal.adopt.Inventory} of the server. It accounts for every setting and
  * mount: each is kept, translated, named in a note, or an obstacle.
  *
- * <p>The old data and files are only read. A Trivet volume is overwritten only while the {@code
+ * <p>The old data and files are only read, and {@code WayBack} puts back the {@code OldSettings}
+ * that are saved before the first change. A Trivet volume is overwritten only while the {@code
  * Checkpoint} says that no service has used it, and even then it goes to the trash.
  */
 @NullMarked

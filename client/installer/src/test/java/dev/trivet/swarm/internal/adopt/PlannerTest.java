@@ -34,7 +34,7 @@ final class PlannerTest {
   private final List<Container> containers = new ArrayList<>();
   private final Map<String, DockerVolume> volumes = new HashMap<>();
   private final Map<String, Json> images = new HashMap<>();
-  private final Map<String, String> elsewhere = new HashMap<>();
+  private final Map<String, Inventory.Host> elsewhere = new HashMap<>();
   private final List<Json> written = new ArrayList<>();
   private boolean isStack;
   private boolean wantsSpares = true;
@@ -209,6 +209,38 @@ final class PlannerTest {
   }
 
   @Test
+  void aDigestOfTheContainerdStoreCountsOnlyIfARegistryHasIt() {
+    for (String name : List.of("pulled", "loaded")) {
+      images.put(name, yaml("{Id: '%1$s', RepoDigests: ['%2$s@%1$s']}".formatted(ID, name)));
+    }
+
+    Plan plan = plan("services: {a: {image: pulled}, b: {image: loaded}}");
+
+    assertThat(plan.registryImages()).containsExactly("pulled@" + ID);
+    assertThat(plan.localImages()).containsOnlyKeys("localhost:65536/loaded:abababababab");
+  }
+
+  @Test
+  void aTrivetVolumeThatIsExclusiveAlreadyGetsOneWriter() {
+    String project =
+        """
+        services:
+          app: {image: app, volumes: ['data:/data'], deploy: {replicas: %d, update_config: {order: start-first}}}
+          tool: {image: app, volumes: ['data:/data:%s']}
+        volumes: {data: {driver: trivet, name: %s}}
+        """;
+
+    Plan plan = plan(project.formatted(1, "ro", "exclusive"));
+
+    assertThat(plan.obstacles()).isEmpty();
+    assertThat(plan.document().text("services", "app", "deploy", "update_config", "order"))
+        .isEqualTo("stop-first");
+    assertThat(plan(project.formatted(2, "ro", "exclusive")).obstacles()).hasSize(1);
+    assertThat(plan(project.formatted(1, "rw", "exclusive")).obstacles()).hasSize(1);
+    assertThat(plan(project.formatted(2, "rw", "shared")).obstacles()).isEmpty();
+  }
+
+  @Test
   void onlyTheServiceWithAnExclusiveVolumeMustStopFirst() {
     Json services =
         plan("services: {app: {image: app, volumes: ['data:/data']}, proxy: {image: proxy}}")
@@ -358,7 +390,7 @@ final class PlannerTest {
     assertThat(plan.document().at("volumes"))
         .isEqualTo(yaml("data: {name: blog_data, driver: local}"));
     assertThat(plan.document().texts("services", "app", "deploy", "placement", "constraints"))
-        .containsExactly("node.hostname == n1");
+        .containsExactly("node.id == id1");
     assertThat(plan(project, "dta").obstacles()).singleElement().asString().contains("dta");
   }
 
@@ -523,7 +555,7 @@ final class PlannerTest {
     assertThat(
             plan(project).document().texts("services", "app", "deploy", "placement", "constraints"))
         .containsExactly("node.role == manager");
-    elsewhere.put("app", "n2");
+    elsewhere.put("app", new Inventory.Host("id2", "n2"));
     assertThat(plan(project).obstacles()).singleElement().asString().contains("is on n2");
   }
 
@@ -557,7 +589,13 @@ final class PlannerTest {
             elsewhere,
             volumes,
             name -> Optional.ofNullable(images.get(name)).map(PartialResponses::image),
-            new Inventory.Swarm("n1", Set.of(), 1450, Set.of(9000L))),
+            new Inventory.Swarm(
+                new Inventory.Host("id1", "n1"),
+                Set.of(),
+                1450,
+                Set.of(9000L),
+                image -> image.startsWith("pulled@"),
+                "exclusive"::equals)),
         new Planner.Choices(
             "blog", directory.resolve("blog.stack.yml"), List.of(keptLocal), wantsSpares));
   }
