@@ -88,6 +88,9 @@ final class Fixture {
         case V0_4 -> new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
         case V0_5, V0_6 -> {
           LevelEightData.write(nodes.endpoints());
+          if (release != Release.V0_5) {
+            LevelEightData.reportEviction(nodes.endpoints());
+          }
           try (SampleStack stack = new SampleStack(directory)) {
             new LevelSevenFixture(nodes, version, directory)
                 .backUpAndCrash(standby, "--offsite", "--stacks-from", stack.deploy());

@@ -99,6 +99,22 @@ final class LevelEightData {
     }
   }
 
+  /** Needs level 9. A release of that level also writes mirrors and log indexes to its backups. */
+  static void reportEviction(List<String> endpoints) {
+    Swarm.Builder swarm = swarm(3).toBuilder();
+    swarm.getServersBuilder(2).setEvictedMillis(System.currentTimeMillis());
+    try (TrivetClient root = SampleData.root(endpoints)) {
+      var _ =
+          ServicesGrpc.newBlockingStub(root.channel())
+              .report(
+                  ServerReport.newBuilder()
+                      .setServerId("s0")
+                      .setFailoverProblem("a firewall hides server-1")
+                      .setSwarm(swarm)
+                      .build());
+    }
+  }
+
   static void verifyVolume(List<String> endpoints) {
     try (TrivetClient root = SampleData.root(endpoints);
         VolumeSession files = new VolumeSession(root, VOLUME, SESSION)) {

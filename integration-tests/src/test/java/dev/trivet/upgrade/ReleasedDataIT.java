@@ -112,11 +112,12 @@ final class ReleasedDataIT {
     }
   }
 
-  @Test
-  void aDataDirectoryOfLevelEightKeepsItsRecordsAndContinuesItsRepository() throws Exception {
-    try (Nodes nodes = Fixture.unpack(Release.V0_5, directory)) {
+  @ParameterizedTest
+  @EnumSource(from = "V0_5")
+  void aDataDirectoryKeepsItsRecordsAndContinuesItsRepository(Release release) throws Exception {
+    try (Nodes nodes = Fixture.unpack(release, directory)) {
       nodes.start(Fixture.NODE, Version.current());
-      List<String> repository = Fixture.unpackRepository(Release.V0_5, directory);
+      List<String> repository = Fixture.unpackRepository(release, directory);
       nodes.awaitReady();
       verifyLevelEight(nodes);
       assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
@@ -124,7 +125,7 @@ final class ReleasedDataIT {
           .isPositive();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root, Release.V0_5);
+        assertFinalized(root, release);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
