@@ -273,7 +273,12 @@ final class ServeCommand implements Callable<Integer> {
       if (logFormat == LogOptions.Format.text) {
         Banner.print(node, options, System.err);
       }
-      return exit.await();
+      try {
+        return exit.await();
+      } catch (InterruptedException e) {
+        node.awaitLastWrites(Duration.ofMillis(STOP_MILLIS * 4 / 5));
+        throw e;
+      }
     } catch (InterruptedException _) {
       // A requested stop. The node is closed by now.
       orderly.complete(true);

@@ -49,8 +49,10 @@ public final class Node implements AutoCloseable {
   private final CommandLog log;
   private final Store store;
   private final Member self;
+  private final LastWrites lastWrites;
 
-  private Node(Closer closer, CommandLog log, Store store, Member self) {
+  private Node(Closer closer, CommandLog log, Store store, Member self, LastWrites lastWrites) {
+    this.lastWrites = lastWrites;
     this.store = store;
     this.closer = closer;
     this.log = log;
@@ -178,7 +180,8 @@ public final class Node implements AutoCloseable {
         "{} serves at {}",
         node.self().name(),
         node.self().clientAddress());
-    return new Node(closer, replica, storage.store(), identity.self());
+    return new Node(
+        closer, replica, storage.store(), identity.self(), new LastWrites(peers, identity.self()));
   }
 
   private static ReplicaConfig replicaConfig(
@@ -225,6 +228,11 @@ public final class Node implements AutoCloseable {
 
   Store store() {
     return store;
+  }
+
+  /** Before a requested stop: waits while mounts need this node for their last writes. */
+  public void awaitLastWrites(Duration limit) throws InterruptedException {
+    lastWrites.await(limit);
   }
 
   /** Stops serving, then replicating, then closes the store. */

@@ -95,6 +95,23 @@ public final class VolumeQueries {
     return volumes;
   }
 
+  /** Whether any volume has a mount that can write, and whose lease has not lapsed. */
+  public static boolean hasWritingMount(Rows rows) {
+    try (Cursor cursor = rows.scan(Table.SESSION, new byte[0], null)) {
+      while (cursor.next()) {
+        SessionRecord session =
+            VolumeRows.parse(Table.SESSION, cursor.value(), SessionRecord.parser());
+        if (session.getSnapshotGeneration() == 0
+            && !session.getIsReadOnly()
+            && !session.getIsEnding()
+            && session.getLease().getLapsedMillis() == 0) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+
   /** Null if the session never existed or has ended. */
   public static @Nullable SessionRecord session(Rows rows, long id) {
     return VolumeRows.find(rows, Table.SESSION, VolumeRows.number(id), SessionRecord.parser());
