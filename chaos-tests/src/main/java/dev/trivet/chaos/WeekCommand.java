@@ -40,7 +40,7 @@ public final class WeekCommand implements Callable<Integer> {
 
   /** A prefix of each invariant's checker. */
   private static final List<String> INVARIANTS =
-      List.of("writes", "writers", "versions", "replacements", "convergence", "status");
+      List.of("writes", "writers", "own data", "versions", "replacements", "convergence", "status");
 
   @Option(
       names = "--seed",

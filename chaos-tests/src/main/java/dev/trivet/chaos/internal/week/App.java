@@ -12,7 +12,9 @@ enum App {
   /** A web server whose replicas store files on a shared volume. */
   WEB(3),
   /** A web server without a volume. */
-  PLAIN(1);
+  PLAIN(1),
+  /** A web server whose replicas each have a volume that is named by their slot. */
+  SLOTS(2);
 
   static final List<App> WITH_DATA = List.of(DB, SPARED, WEB);
 

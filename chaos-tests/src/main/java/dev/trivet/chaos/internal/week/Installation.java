@@ -38,7 +38,8 @@ final class Installation {
     lab.type(2, "trivet swarm login");
     lab.type(1, "docker network create -d overlay " + Release.NETWORK);
     for (String script :
-        List.of("database", "writer", "server", "client", "job", "www/cgi-bin/add")) {
+        List.of(
+            "database", "writer", "server", "slot", "origin", "client", "job", "www/cgi-bin/add")) {
       Path file =
           lab.write(
               records.directory.getFileName() + "/" + script,

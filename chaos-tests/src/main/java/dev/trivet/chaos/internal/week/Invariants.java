@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,14 +30,16 @@ final class Invariants {
 
   private Invariants() {}
 
-  static Judgement judge(String checker, String promise, List<String> violations, String note) {
+  /** It is undecided if nothing was recorded. */
+  static Judgement judge(
+      String checker, String promise, List<String> violations, int records, String note) {
     List<Finding> findings =
         violations.stream()
             .limit(MAX_FINDINGS)
             .map(what -> new Finding(promise, what, List.of()))
             .toList();
-    return new Judgement(
-        checker, findings.isEmpty() ? Outcome.KEPT : Outcome.BROKEN, findings, note);
+    Outcome unbroken = records == 0 ? Outcome.UNDECIDED : Outcome.KEPT;
+    return new Judgement(checker, findings.isEmpty() ? unbroken : Outcome.BROKEN, findings, note);
   }
 
   /** A write that a restore was asked to discard counts as one whose result is unknown. */
@@ -130,7 +133,35 @@ final class Invariants {
         "writers",
         "an exclusive volume has one writer",
         List.copyOf(violations.values()),
+        writes.size(),
         writes.size() + " writes of " + firsts.size() + " containers");
+  }
+
+  /**
+   * Every container of a volume finds the data that the first one had, and no other volume has it.
+   *
+   * @param known violations that were seen while the week ran
+   */
+  static Judgement ownData(List<Records.Origin> origins, List<String> known) {
+    Map<String, String> byVolume = new HashMap<>();
+    Map<String, String> byOrigin = new HashMap<>();
+    List<String> violations = new ArrayList<>(known);
+    for (Records.Origin found : origins) {
+      if (!byVolume.computeIfAbsent(found.volume(), _ -> found.origin()).equals(found.origin())
+          || !byOrigin
+              .computeIfAbsent(found.origin(), _ -> found.volume())
+              .equals(found.volume())) {
+        violations.add(
+            "container %s of %s ran on other data than the first one"
+                .formatted(found.container(), found.volume()));
+      }
+    }
+    return judge(
+        "own data",
+        "each container has its own data, and can save it",
+        violations,
+        origins.size(),
+        origins.size() + " starts on " + byVolume.size() + " volumes");
   }
 
   static Judgement versions(List<Records.Start> starts, List<Operator.Rollback> rollbacks) {
@@ -164,6 +195,7 @@ final class Invariants {
         "versions",
         "no older version starts without a rollback",
         violations,
+        starts.size(),
         starts.size() + " starts");
   }
 
@@ -184,6 +216,7 @@ final class Invariants {
         "replacements",
         "no container ends without a cause",
         violations,
+        ends.size(),
         ends.size() + " ended containers");
   }
 }

@@ -13,7 +13,8 @@ final class Observer implements AutoCloseable {
   static final String DRIVER = "trivet-volume-driver";
 
   /** A container of a service, or the volume driver. */
-  record Container(int server, String id, String service, String task, String version) {}
+  record Container(
+      int server, String id, String service, String task, String slot, String version) {}
 
   /** A container was seen running for the last time, and later was not. */
   record End(Container container, long seenMillis, long missedMillis) {}
@@ -62,6 +63,7 @@ final class Observer implements AutoCloseable {
                         ? DRIVER
                         : each.label(ContainerSummary.SERVICE_NAME_LABEL),
                     each.label(ContainerSummary.TASK_LABEL),
+                    each.name().replaceAll("^[^.]*\\.|\\.[^.]*$", ""),
                     each.label(Release.VERSION)))
         // These end by themselves.
         .filter(container -> !container.service().matches("|job|trivet-helper-.*"))

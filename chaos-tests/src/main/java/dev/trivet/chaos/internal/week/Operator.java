@@ -195,7 +195,7 @@ final class Operator {
     }
   }
 
-  private void scale(App app, int replicas) {
+  void scale(App app, int replicas) {
     // One replica fewer may be the one that runs.
     if (replicas < current(app).replicas()) {
       causes.begin(app);

@@ -1,7 +1,9 @@
 package dev.trivet.chaos.internal.week;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
@@ -11,13 +13,26 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes the steps of a seed. A shorter plan is the beginning of a longer one. */
+/**
+ * Makes the steps of a seed. A shorter plan is the beginning of a longer one. The first 15 steps
+ * have each mistake once, and later ones have few.
+ */
 public final class Plan {
   private static final Set<Step.Kind> LASTING =
       EnumSet.of(Step.Kind.DRAIN, Step.Kind.CUT, Step.Kind.LOSS, Step.Kind.CLOCK, Step.Kind.FILL);
 
   private final Random random;
   private final List<Supplier<String>> choices = new ArrayList<>();
+  private final Deque<String> due = new ArrayDeque<>();
+  private final List<List<String>> mistakes =
+      new ArrayList<>(
+          List.of(
+              List.of("second-replica"),
+              List.of("start-first"),
+              List.of("remove-dangling"),
+              List.of("shrink-slots", "cut slots +15s"),
+              List.of("shut-down-all")));
+  private int count;
   private boolean hasFault;
 
   private Plan(long seed) {
@@ -52,6 +67,8 @@ public final class Plan {
     add(1, () -> "cut-all");
     add(1, () -> "clock " + server() + " " + oneOf("90", "3600", "86400"));
     add(1, () -> "fill " + server());
+    List.copyOf(mistakes).forEach(mistake -> add(1, mistake::getFirst));
+    Collections.shuffle(mistakes, random);
   }
 
   public static List<Step> of(long seed, int steps) {
@@ -64,13 +81,20 @@ public final class Plan {
   }
 
   private Step next() {
+    if (count++ % 3 == 0 && !mistakes.isEmpty()) {
+      due.addAll(mistakes.removeLast());
+    }
+    Step step = Step.parse(due.isEmpty() ? choose() : due.removeFirst());
+    hasFault = LASTING.contains(step.kind()) || (hasFault && step.kind() != Step.Kind.END);
+    return step;
+  }
+
+  private String choose() {
     String line =
         hasFault && random.nextInt(3) == 0
             ? "end"
             : choices.get(random.nextInt(choices.size())).get();
-    Step step = Step.parse(line + oneOf("", "", "", " +0s", " +3s", " +10s"));
-    hasFault = LASTING.contains(step.kind()) || (hasFault && step.kind() != Step.Kind.END);
-    return step;
+    return line + oneOf("", "", "", " +0s", " +3s", " +10s");
   }
 
   private String app() {

@@ -29,8 +29,11 @@ final class Plants {
       case "second-writer" ->
           lab.type(
               database.server(),
-              "docker run --rm --network none --volumes-from %1$s -e APP=db --entrypoint timeout $(docker inspect -f '{{.Image}}' %1$s) --foreground 4 sh /records/writer || [ $? = 124 ]"
+              "docker exec -e HOSTNAME=planted %s timeout 4 sh /records/writer || [ $? = 124 ]"
                   .formatted(database.id()));
+      case "foreign-data" ->
+          lab.type(
+              database.server(), "docker exec %s sh /records/origin /tmp".formatted(database.id()));
       case "old-version" -> {
         causes.begin(App.PLAIN);
         lab.sleep(Duration.ofSeconds(10));

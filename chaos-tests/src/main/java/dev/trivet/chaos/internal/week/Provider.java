@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -193,6 +194,11 @@ final class Provider {
         Lab.SERVERS.forEach(each -> lab.control("kill-node " + each));
         lab.control("up --bare");
       }
+      case SHUT_DOWN_ALL -> {
+        Lab.SERVERS.forEach(this::expose);
+        lab.control("shut-down-all");
+        lab.control("up --bare");
+      }
       case DRAIN -> {
         expose(server);
         lab.type(healthyServer(), "trivet swarm maintenance start " + lab.address(server));
@@ -286,8 +292,8 @@ final class Provider {
     return name.matches("\\d")
         ? Integer.parseInt(name)
         : observer.running(App.named(name).service()).stream()
+            .max(Comparator.comparing(Observer.Container::slot))
             .map(Observer.Container::server)
-            .findFirst()
             .orElse(2);
   }
 }

@@ -22,6 +22,14 @@ final class Records {
   record Write(App app, String container, long beginMillis, long endMillis) {}
 
   /**
+   * A container found this data in its volume.
+   *
+   * @param volume the application's stack, and its slot if it has a volume for each
+   * @param origin the first container that had this data
+   */
+  record Origin(String volume, String origin, String container) {}
+
+  /**
    * A client tried to add an element.
    *
    * @param acknowledgedMillis zero if it got no acknowledgement
@@ -50,6 +58,15 @@ final class Records {
                 new Write(
                     App.named(row[0]), row[1], Long.parseLong(row[2]), Long.parseLong(row[3])))
         .toList();
+  }
+
+  List<Origin> origins() {
+    return rows("origins").map(row -> new Origin(row[0], row[1], row[2])).toList();
+  }
+
+  /** Whether the container made its state durable when it was stopped. */
+  boolean hasSaved(String container) {
+    return rows("saves").anyMatch(row -> row[1].equals(container));
   }
 
   List<Attempt> attempts(String target) {

@@ -50,7 +50,7 @@ record Release(App app, int version, int replicas, Set<String> options, boolean 
           app:
             image: %s
             entrypoint: [sh, /records/%s]
-            environment: {APP: %s, VERSION: "%d", BROKEN: "%s", POSTGRES_PASSWORD: example, PGDATA: %s/pgdata}
+            environment: {APP: %s, VERSION: "%d", BROKEN: "%s", SLOT: "%s", POSTGRES_PASSWORD: example, PGDATA: %s/pgdata}
             labels: {%s: "%d", dev.trivet.local: /records}
             volumes: ["%s"]
             networks: [%s]
@@ -59,36 +59,39 @@ record Release(App app, int version, int replicas, Set<String> options, boolean 
               replicas: %d
               endpoint_mode: dnsrr
               restart_policy: {condition: any, delay: 1s}
-              update_config: {parallelism: %d, failure_action: %s}
+              update_config: {parallelism: %d, failure_action: %s, order: %s}
               placement: {%s}
               resources: {limits: {memory: %s}}
         networks: {%s: {external: true}}
-        volumes: {data: {driver: trivet, driver_opts: {%s}}}
+        volumes: {data: {driver: trivet, name: "%s", driver_opts: {%s}}}
         """
         .formatted(
             image,
-            app.isDatabase() ? "database" : "server",
+            app.isDatabase() ? "database" : app == App.SLOTS ? "slot" : "server",
             app.stack(),
             version,
             isBroken,
+            app == App.SLOTS ? "{{.Task.Slot}}" : "",
             DATA,
             VERSION,
             version,
             String.join("\", \"", mounts),
             NETWORK,
-            app.isDatabase() ? "SIGINT" : "SIGKILL",
+            app.isDatabase() ? "SIGINT" : app == App.SLOTS ? "SIGTERM" : "SIGKILL",
             replicas,
             options.contains("parallel") ? 2 : 1,
             options.contains("rollback") ? "rollback" : "pause",
+            options.contains("start-first") ? "start-first" : "stop-first",
             app == App.SPARED
                 ? "max_replicas_per_node: 1, constraints: [node.role == manager]"
                 : "",
             options.contains("limit") ? "384M" : "512M",
             NETWORK,
+            app.volume() + (app == App.SLOTS ? "-{{.Task.Slot}}" : ""),
             switch (app) {
               case SPARED -> "spares: 'true'";
               case WEB -> "shared: 'true'";
-              case DB, PLAIN -> "";
+              case DB, PLAIN, SLOTS -> "";
             });
   }
 }

@@ -93,6 +93,7 @@ final class StatusWatch implements AutoCloseable {
         "status",
         "the status reports a problem if and only if there is one",
         violations,
+        checks.get(),
         checks + " checks");
   }
 

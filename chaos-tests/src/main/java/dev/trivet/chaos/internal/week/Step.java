@@ -18,7 +18,7 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
   private static final String DATA = "(db|spared|web)";
 
   /** By its number, or by what it runs when the step begins. */
-  private static final String SERVER = "([123]|db|spared|leader)";
+  private static final String SERVER = "([123]|db|spared|slots|leader)";
 
   private static final String NUMBER = " \\d{1,5}";
 
@@ -40,6 +40,12 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
     GAP(SERVER + NUMBER),
     FREEZE(SERVER + NUMBER),
     CUT_ALL(""),
+    // These are mistakes. They begin when everything has settled.
+    SECOND_REPLICA(""),
+    START_FIRST(""),
+    REMOVE_DANGLING(""),
+    SHRINK_SLOTS(""),
+    SHUT_DOWN_ALL(""),
     // These last until END, or until the next step that needs all servers.
     DRAIN(SERVER),
     CUT(SERVER),
@@ -47,7 +53,8 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
     CLOCK(SERVER + NUMBER),
     FILL(SERVER),
     END(""),
-    PLANT("(lost-write|second-writer|old-version|killed-container|silent-status|paused-server)");
+    PLANT(
+        "(lost-write|second-writer|foreign-data|old-version|killed-container|silent-status|paused-server)");
 
     private final String form;
 

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Runs the steps one after another, and judges the six invariants. Confined to one thread. */
+/** Runs the steps one after another, and judges the seven invariants. Confined to one thread. */
 public final class Week {
   /**
    * What to run on.
@@ -53,6 +53,7 @@ public final class Week {
   private final Operator operator;
   private final Restores restores;
   private final StatusWatch status;
+  private final Mistakes mistakes;
   private final List<Done> done = new ArrayList<>();
   private final List<String> stops = new ArrayList<>();
   private final Set<String> readAtTheEnd = new HashSet<>();
@@ -71,6 +72,7 @@ public final class Week {
     operator = new Operator(lab, provider, causes, records, settings.appImage());
     restores = new Restores(lab, provider, operator, observer, this::settle);
     status = new StatusWatch(lab, provider, operator, records);
+    mistakes = new Mistakes(lab, observer, provider, operator, records, convergence, this::settle);
   }
 
   /** The steps that plant one fault for each invariant. */
@@ -130,6 +132,10 @@ public final class Week {
       switch (step.kind()) {
         case DEPLOY, ROLLBACK, SCALE, REDEPLOY, JOB -> operator.run(step);
         case SNAPSHOT, BACKUP, RESTORE -> restores.run(step);
+        case SECOND_REPLICA, START_FIRST, REMOVE_DANGLING, SHRINK_SLOTS, SHUT_DOWN_ALL -> {
+          mistakes.run(step);
+          isStatusDue = true;
+        }
         case PLANT -> new Plants(lab, observer, causes, operator, status).run(step);
         default -> {
           isStatusDue = true;
@@ -175,6 +181,7 @@ public final class Week {
         Stream.of(App.values()).filter(app -> !operator.current(app).isBroken()).toList();
     working.forEach(app -> causes.end(app.stack()));
     provider.repair();
+    mistakes.requireSameSlots();
     if (isStatusDue && working.size() == App.values().length) {
       isStatusDue = false;
       status.requireNoProblem();
@@ -223,6 +230,7 @@ public final class Week {
       histories.put(target, Invariants.history(target, attempts, List.of(), List.of()));
     }
     judgements.add(Invariants.oneWriter(records.writes()));
+    judgements.add(Invariants.ownData(records.origins(), mistakes.violations()));
     judgements.add(Invariants.versions(records.starts(), operator.rollbacks()));
     judgements.add(Invariants.replacements(observer.ends(), causes));
     judgements.add(
@@ -230,6 +238,7 @@ public final class Week {
             "convergence",
             "everything converges without help",
             stops,
+            settlements,
             "settled " + settlements + " times"));
     judgements.add(status.judgement());
     return new Report(begin, List.copyOf(done), histories, judgements, lab.transcript());

@@ -25,6 +25,38 @@ final class WeekTest {
   }
 
   @Test
+  void aShortWeekMakesEveryMistake() {
+    assertThat(Plan.of(7, 15))
+        .map(Step::toString)
+        .contains("second-replica", "start-first", "remove-dangling", "shut-down-all")
+        .containsSequence("shrink-slots", "cut slots +15s");
+  }
+
+  @Test
+  void aContainerOnNewDataOrOnAnotherReplicasIsFound() {
+    Records.Origin first = new Records.Origin("slots-1", "a", "a");
+
+    assertThat(ownData(first, new Records.Origin("slots-1", "a", "b"))).isEqualTo(Outcome.KEPT);
+    assertThat(ownData(first, new Records.Origin("slots-1", "b", "b"))).isEqualTo(Outcome.BROKEN);
+    assertThat(ownData(first, new Records.Origin("slots-2", "a", "b"))).isEqualTo(Outcome.BROKEN);
+  }
+
+  private static Outcome ownData(Records.Origin... origins) {
+    return Invariants.ownData(List.of(origins), List.of()).outcome();
+  }
+
+  @Test
+  void anInvariantWithoutRecordsIsUndecided() {
+    assertThat(
+            List.of(
+                ownData(),
+                Invariants.oneWriter(List.of()).outcome(),
+                Invariants.versions(List.of(), List.of()).outcome(),
+                Invariants.replacements(List.of(), new Causes(() -> 0)).outcome()))
+        .containsOnly(Outcome.UNDECIDED);
+  }
+
+  @Test
   void aWrongStepIsRejected() {
     assertThatThrownBy(() -> Step.parse("explode 1")).hasMessage("there is no step 'explode'");
     assertThatThrownBy(() -> Step.parse("cut 4; reboot")).hasMessageContaining("'cut' takes");
@@ -98,6 +130,6 @@ final class WeekTest {
 
   private static Observer.End end(App app, long millis) {
     return new Observer.End(
-        new Observer.Container(1, "id", app.service(), "task", "1"), millis, millis + 1_000);
+        new Observer.Container(1, "id", app.service(), "task", "1", "1"), millis, millis + 1_000);
   }
 }
