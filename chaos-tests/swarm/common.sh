@@ -85,6 +85,8 @@ start_lab() {
 # image_id NAME: swarm tries to pull a service's image at every start, unless it is named by its id.
 image_id() { on "$manager" image inspect -f '{{.Id}}' "$1"; }
 
+has_quota() { [[ $(on "$1" volume inspect -f '{{.Status.quota_bytes}}' "$2") == "$3" ]]; } # has_quota SERVER VOLUME BYTES
+
 build_image() { # on server 1
   if [[ -n ${KEEP_IMAGE:-} ]] && image_id "$image" >/dev/null 2>&1; then return; fi
   if [[ -s ${IMAGE_ARCHIVE:-} ]]; then

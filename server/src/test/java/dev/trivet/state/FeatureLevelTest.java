@@ -22,6 +22,7 @@ import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.StackOptions;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -97,6 +98,31 @@ final class FeatureLevelTest {
         .returns("copy", VolumeRecord::getName)
         .returns(false, VolumeRecord::hasClaim);
     assertThat(remove("v").getVolume().getClaim()).isEqualTo(claim);
+  }
+
+  @Test
+  void aStacksOptionsNeedLevelTenAndOnlyThoseOfTheLastEightStacksStay() {
+    raise(FeatureLevel.VERSION_0_6);
+    create("v");
+    assertThat(error(stackOptions("a", "1k"))).isEqualTo("UPGRADE_NOT_FINALIZED");
+
+    raise(FeatureLevel.VERSION_0_7);
+    for (String stack : List.of("a", "b", "c", "d", "e", "f", "g", "h", "a")) {
+      stackOptions(stack, "1k");
+    }
+
+    assertThat(error(stackOptions("i", "1".repeat(1024)))).isEqualTo("INVALID_ARGUMENT");
+    assertThat(stackOptions("i", "1k").getVolume().getStackOptionsList())
+        .map(StackOptions::getStack)
+        .containsExactly("c", "d", "e", "f", "g", "h", "a", "i");
+  }
+
+  private Outcome stackOptions(String stack, String quota) {
+    StackOptions.Builder options = StackOptions.newBuilder().setStack(stack);
+    options.addOptionsBuilder().setName("quota").setValue(quota);
+    return apply(
+        Command.newBuilder()
+            .setUpdateVolume(UpdateVolume.newBuilder().setName("v").setStackOptions(options)));
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.trivet.plugin;
 
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import com.google.protobuf.util.Values;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.internal.input.RootOptions;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The options in {@code driver_opts} of a stack file, in {@code docker volume create --opt}, or in
  * the parameters of a StorageClass.
  *
- * @param quotaBytes the most that the volume's files may hold; 0 is no limit
+ * @param quota in bytes; null if the option is not given
  * @param durability unspecified if the option is not given
  * @param shared null if the option is not given
  * @param mount null if no mount option is turned on
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param spares null if the option is not given
  */
 public record DriverOptions(
-    long quotaBytes,
+    @Nullable Long quota,
     Durability durability,
     @Nullable Boolean shared,
     @Nullable DriverMountOptions mount,
@@ -61,30 +62,18 @@ public record DriverOptions(
 
   private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
 
-  /** Without the option for spares. */
-  public DriverOptions(
-      long quotaBytes,
-      Durability durability,
-      @Nullable Boolean shared,
-      @Nullable DriverMountOptions mount,
-      String from,
-      @Nullable SnapshotSchedule schedule,
-      @Nullable RootDirectory root,
-      Sharing sharing) {
-    this(quotaBytes, durability, shared, mount, from, schedule, root, sharing, null);
+  static final DriverOptions NONE = of(Map.of());
+
+  /** The most that the volume's files may hold; 0 is no limit. */
+  public long quotaBytes() {
+    return quota == null ? 0 : quota;
   }
 
-  /** Without options for the root directory and the sharing mode. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public DriverOptions(
-      long quotaBytes,
-      Durability durability,
-      @Nullable Boolean shared,
-      @Nullable DriverMountOptions mount,
-      String from,
-      @Nullable SnapshotSchedule schedule) {
-    this(quotaBytes, durability, shared, mount, from, schedule, null, Sharing.SHARING_UNSPECIFIED);
+  /** As {@link #of(Struct)}. */
+  static DriverOptions of(Map<String, String> options) {
+    Struct.Builder fields = Struct.newBuilder();
+    options.forEach((name, value) -> fields.putFields(name, Values.of(value)));
+    return of(fields.build());
   }
 
   /**
@@ -93,8 +82,7 @@ public record DriverOptions(
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if one is unknown or malformed
    */
   public static DriverOptions of(Struct options) {
-    long quotaBytes = 0;
-    boolean isGiven = false;
+    Long quota = null;
     Boolean shared = null;
     Boolean spares = null;
     Sharing sharing = Sharing.SHARING_UNSPECIFIED;
@@ -147,15 +135,14 @@ public record DriverOptions(
                 + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, from, snapshots, uid, gid, mode, ro and suid");
       }
       long bytes = ByteSize.parse(option.getValue().getStringValue());
-      if (isGiven && bytes != quotaBytes) {
+      if (quota != null && bytes != quota) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "the options quota and size mean the same but have different values: give only one");
       }
-      quotaBytes = bytes;
-      isGiven = true;
+      quota = bytes;
     }
     return new DriverOptions(
-        quotaBytes,
+        quota,
         durability,
         shared,
         mount.getReadOnly() || mount.getSuid() ? mount.build() : null,
@@ -169,7 +156,7 @@ public record DriverOptions(
   /** For a volume that is not shared, although its StorageClass names a mode for those that are. */
   public DriverOptions withoutSharingMode() {
     return new DriverOptions(
-        quotaBytes,
+        quota,
         durability,
         shared,
         mount,
@@ -182,11 +169,11 @@ public record DriverOptions(
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
   boolean quotaLacksUnit(Struct given) {
-    Value quota =
+    Value text =
         given.getFieldsOrDefault(QUOTA, given.getFieldsOrDefault(SIZE, Value.getDefaultInstance()));
-    return quotaBytes > 0
-        && quotaBytes < 1 << 20
-        && quota.getStringValue().strip().matches("[0-9]+");
+    return quotaBytes() > 0
+        && quotaBytes() < 1 << 20
+        && text.getStringValue().strip().matches("[0-9]+");
   }
 
   /** An unset variable in a stack file must not give an empty volume instead of a copy. */
@@ -217,10 +204,10 @@ public record DriverOptions(
    */
   public void requireMatch(VolumeRecord volume) {
     String name = volume.getName();
-    if (quotaBytes != 0 && volume.getQuotaBytes() != quotaBytes) {
+    if (quotaBytes() != 0 && volume.getQuotaBytes() != quotaBytes()) {
       throw ErrorCode.VOLUME_EXISTS.exception(
           "volume %s exists with a quota of %d bytes, but %d was requested; see 'trivet volume update'"
-              .formatted(name, volume.getQuotaBytes(), quotaBytes));
+              .formatted(name, volume.getQuotaBytes(), quotaBytes()));
     }
     String stored = Durabilities.nameOf(volume.getDurability());
     if (durability != Durability.DURABILITY_UNSPECIFIED
@@ -259,7 +246,7 @@ public record DriverOptions(
     CreateVolumeRequest.Builder request =
         CreateVolumeRequest.newBuilder()
             .setName(name)
-            .setQuotaBytes(quotaBytes)
+            .setQuotaBytes(quotaBytes())
             .setDurability(durability)
             .setFrom(from)
             .setShared(SharingModes.isShared(shared, sharing))

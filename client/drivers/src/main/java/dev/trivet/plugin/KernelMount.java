@@ -90,6 +90,11 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
+  public boolean isShared() {
+    return mount.isShared();
+  }
+
+  @Override
   public boolean isConnected() {
     return mount.isConnected();
   }

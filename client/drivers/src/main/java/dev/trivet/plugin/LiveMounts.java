@@ -76,11 +76,6 @@ final class LiveMounts {
     return requireNonNull(tryMount(volume, id, deadline, null, _ -> true));
   }
 
-  /** As {@link #mount}, but returns null if only others use the mount. */
-  @Nullable Path mountAlone(String volume, String id, CallDeadline deadline) {
-    return tryMount(volume, id, deadline, null, users -> users.contains(id) || users.isEmpty());
-  }
-
   /**
    * As {@link #mount}, with conditions.
    *
@@ -269,6 +264,21 @@ final class LiveMounts {
     try {
       LiveMount mount = byVolume.get(volume);
       return mount == null || "".equals(mount.mountedAt()) ? Set.of() : mount.userIds();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the volume has a working mount here that keeps other servers out. */
+  boolean isExclusive(String volume) {
+    lock.lock();
+    try {
+      LiveMount mount = byVolume.get(volume);
+      return mount != null
+          && mount.isOpen()
+          && mount.closing == null
+          && mount.opening.join().isAlive()
+          && !mount.opening.join().isShared();
     } finally {
       lock.unlock();
     }

@@ -12,6 +12,11 @@ interface OpenMount extends AutoCloseable {
    */
   boolean isAlive();
 
+  /** Whether the volume was shared when it was mounted. */
+  default boolean isShared() {
+    return false;
+  }
+
   /** Whether the cluster has renewed the mount's session recently. */
   default boolean isConnected() {
     return true;

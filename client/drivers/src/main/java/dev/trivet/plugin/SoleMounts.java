@@ -4,12 +4,13 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.plugin.internal.spares.LocalMounts;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mounts of volumes with spares. Each serves one container at a time, so two replicas on one
- * server never open the same files.
+ * The mounts of exclusive volumes. Fencing keeps other servers out, and this keeps out a second
+ * writing container on the same server.
  */
 final class SoleMounts implements LocalMounts {
   /** The user that stands for a replica until its container has started. */
@@ -20,14 +21,57 @@ final class SoleMounts implements LocalMounts {
   private final LiveMounts mounts;
   private final MountOpener singleAttempt;
 
+  /** Why a Mount must not join a volume's users now; empty if it may. */
+  interface Rule {
+    Optional<String> objection(String volume);
+  }
+
+  /** A reader would keep the spares from taking over. */
+  static final Rule ALONE = _ -> Optional.of("another has it, and spares admit no readers");
+
   SoleMounts(LiveMounts mounts, MountOpener singleAttempt) {
     this.mounts = mounts;
     this.singleAttempt = singleAttempt;
   }
 
-  /** For a container that is no replica. It waits as for any other volume. */
-  Path mount(String volume, String id, CallDeadline deadline) {
-    return requireAlone(volume, mounts.mountAlone(volume, id, deadline));
+  /**
+   * For a container that is no spare.
+   *
+   * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE if the rule still objects after the
+   *     wait
+   */
+  Path mount(String volume, String id, Rule rule, Duration wait, CallDeadline deadline) {
+    long end = System.nanoTime() + wait.toNanos();
+    while (true) {
+      Set<String> checked =
+          Retries.whileFailing(
+              ErrorCode.VOLUME_IN_USE,
+              Duration.ofNanos(end - System.nanoTime()),
+              () -> usersToJoin(volume, id, rule));
+      // The rule has not seen a user that came meanwhile.
+      Path joined =
+          mounts.tryMount(
+              volume,
+              id,
+              deadline,
+              null,
+              users -> users.contains(id) || checked.containsAll(users));
+      if (joined != null) {
+        return joined;
+      }
+    }
+  }
+
+  private Set<String> usersToJoin(String volume, String id, Rule rule) {
+    mounts.requireRunning();
+    Set<String> users = mounts.liveUsersOf(volume);
+    Optional<String> objection =
+        users.isEmpty() || users.contains(id) ? Optional.empty() : rule.objection(volume);
+    if (objection.isPresent()) {
+      throw ErrorCode.VOLUME_IN_USE.exception(
+          "only one container may write to volume %s, but %s".formatted(volume, objection.get()));
+    }
+    return users;
   }
 
   private static Path requireAlone(String volume, @Nullable Path mounted) {
@@ -41,6 +85,10 @@ final class SoleMounts implements LocalMounts {
 
   boolean isUser(String volume, String id) {
     return mounts.liveUsersOf(volume).contains(id);
+  }
+
+  boolean isReserved(String volume) {
+    return isUser(volume, RESERVATION);
   }
 
   @Override

@@ -7,12 +7,15 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -32,13 +35,17 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   private final Thread refresher;
 
   /** Of each volume that was read. */
-  private final Map<String, Use> usesByName = new ConcurrentHashMap<>();
+  private final Map<String, Summary> byName = new ConcurrentHashMap<>();
 
   private enum Use {
     EXCLUSIVE,
     SPARES,
-    SHARED
+    SHARED,
+    /** It has the option ro, so no container can write. */
+    READ_ONLY
   }
+
+  private record Summary(Use use, long createdMillis) {}
 
   private VolumeCatalog(Volumes volumes, KnownVolumes known) {
     this.volumes = volumes;
@@ -75,9 +82,23 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
     return volume;
   }
 
-  /** Deletes the volume if it exists. */
-  void delete(String name) {
+  void update(UpdateVolume change) {
+    remember(volumes.update(change));
+  }
+
+  /**
+   * Deletes the volume if it exists. Docker protects a volume only from its own server's
+   * containers.
+   *
+   * @throws TrivetException DIRECTORY_NOT_EMPTY if it has files or snapshots
+   */
+  void deleteEmpty(String name) {
     try {
+      VolumeRecord volume = volumes.get(name);
+      if (volume.getInodeCount() > 1 || volume.getSnapshots().getCount() > 0) {
+        throw ErrorCode.DIRECTORY_NOT_EMPTY.exception(
+            "volume %s has files or snapshots, which other servers may need".formatted(name));
+      }
       volumes.delete(name);
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
@@ -89,34 +110,58 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
 
   private void remember(VolumeRecord volume) {
     known.add(volume.getName());
-    usesByName.put(
-        volume.getName(),
-        volume.getSpares() ? Use.SPARES : volume.getShared() ? Use.SHARED : Use.EXCLUSIVE);
+    byName.put(volume.getName(), new Summary(useOf(volume), volume.getCreatedMillis()));
+  }
+
+  private static Use useOf(VolumeRecord volume) {
+    if (volume.getSpares()) {
+      return Use.SPARES;
+    }
+    if (volume.getDriverMountOptions().getReadOnly()) {
+      return Use.READ_ONLY;
+    }
+    return volume.getShared() ? Use.SHARED : Use.EXCLUSIVE;
+  }
+
+  private boolean is(String name, Use use) {
+    Summary summary = byName.get(name);
+    return summary != null && summary.use() == use;
+  }
+
+  /** Empty unless the volume was read. Does not block. */
+  Optional<Instant> creationOf(String name) {
+    return Optional.ofNullable(byName.get(name))
+        .map(summary -> Instant.ofEpochMilli(summary.createdMillis()));
+  }
+
+  /** Does not block. */
+  boolean isReadOnly(String name) {
+    return is(name, Use.READ_ONLY);
   }
 
   private void forget(String name) {
     known.remove(name);
-    usesByName.remove(name);
+    byName.remove(name);
   }
 
   /** Whether the cluster has described the volume since this driver started. */
   boolean wasRead(String name) {
-    return usesByName.containsKey(name);
+    return byName.containsKey(name);
   }
 
   @Override
   public boolean hasSpares(String name) {
-    return usesByName.get(name) == Use.SPARES;
+    return is(name, Use.SPARES);
   }
 
   /** Whether the volume was shared when it was last read. Does not block. */
   boolean isShared(String name) {
-    return usesByName.get(name) == Use.SHARED;
+    return is(name, Use.SHARED);
   }
 
   @Override
   public List<String> withSpares() {
-    return usesByName.keySet().stream().filter(this::hasSpares).toList();
+    return byName.keySet().stream().filter(this::hasSpares).toList();
   }
 
   @Override

@@ -7,6 +7,7 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.plugin.internal.spares.LocalDocker;
 import dev.trivet.plugin.internal.spares.Spares;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.proto.log.VolumeRecord;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -43,7 +45,8 @@ final class VolumeDriver {
   private final LiveMounts mounts;
   private final SoleMounts soleMounts;
   private final Spares spares;
-  private final RemovedTasks removedTasks;
+  private final Writers writers;
+  private final VolumeOptions options;
   private final Duration wait;
   private final Runnable handOver;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
@@ -58,16 +61,21 @@ final class VolumeDriver {
       LiveMounts mounts,
       SoleMounts soleMounts,
       Spares spares,
-      RemovedTasks removedTasks,
+      Path dockerSocket,
       Duration wait,
       Runnable handOver) {
     this.soleMounts = soleMounts;
     this.spares = spares;
-    this.removedTasks = removedTasks;
+    this.writers = new Writers(dockerSocket);
+    this.options = new VolumeOptions(volumes, new LocalDocker(dockerSocket));
     this.wait = wait;
     this.handOver = handOver;
     this.volumes = volumes;
     this.mounts = mounts;
+  }
+
+  VolumeOptions options() {
+    return options;
   }
 
   /** The response to a call, or null if the API has no such path. */
@@ -94,18 +102,23 @@ final class VolumeDriver {
   }
 
   private String nextStep(TrivetException failure, String volume) {
-    if (failure.code() == ErrorCode.VOLUME_IN_USE
-        && !volume.isEmpty()
-        && !volumes.hasSpares(volume)) {
-      return failure.code().nextStep()
-          + "; to let replicas wait as spares, run 'trivet volume update %s --spares'"
-              .formatted(volume);
+    ErrorCode code = failure.code();
+    if (code == ErrorCode.VOLUME_IN_USE && volumes.isShared(volume)) {
+      return "restart the container that has had the volume since before it was shared";
     }
-    return failure.code() == ErrorCode.PERMISSION_DENIED && !volume.isEmpty()
+    if (code == ErrorCode.VOLUME_IN_USE && !volumes.hasSpares(volume)) {
+      return "run one replica, with the update order stop-first, and mount the volume read-only"
+          + " in other services; containers that must write together need the option shared, and"
+          + " replicas that are to wait the option spares";
+    }
+    if (code == ErrorCode.DIRECTORY_NOT_EMPTY) {
+      return "to remove it from all servers, run 'trivet volume rm %s'".formatted(volume);
+    }
+    return code == ErrorCode.PERMISSION_DENIED && !volume.isEmpty()
         ? ("as root, give the volume to the driver's user with 'trivet volume update %s --owner USER';"
                 + " on a swarm that user is 'volumes'")
             .formatted(volume)
-        : failure.code().nextStep();
+        : code.nextStep();
   }
 
   static Struct error(String message) {
@@ -133,19 +146,19 @@ final class VolumeDriver {
 
   private Struct create(String name, Struct request, CallDeadline deadline) {
     Struct given = request.getFieldsOrDefault("Opts", Value.getDefaultInstance()).getStructValue();
-    DriverOptions options = DriverOptions.of(given);
-    if (options.quotaLacksUnit(given)) {
+    DriverOptions wanted = DriverOptions.of(given);
+    if (wanted.quotaLacksUnit(given)) {
       LOG.warn(
           getMarker("VolumeDriver.quota-without-a-unit"),
           "the quota of volume {} is only {} bytes; add a unit for more, as in 10g",
           name,
-          options.quotaBytes());
+          wanted.quotaBytes());
     }
-    options.requireMatch(
+    wanted.requireMatch(
         within(
             deadline,
             "creating volume " + name,
-            () -> Retries.within(wait, () -> volumes.create(name, options))));
+            () -> Retries.within(wait, () -> volumes.create(name, wanted))));
     return done();
   }
 
@@ -155,29 +168,36 @@ final class VolumeDriver {
         deadline,
         "deleting volume " + name,
         () -> {
-          volumes.delete(name);
+          volumes.deleteEmpty(name);
           return done();
         });
   }
 
   private Struct mount(String name, String id, CallDeadline deadline) {
+    // A spare's takeover must not need the swarm.
+    if (!soleMounts.isUser(name, id) && !soleMounts.isReserved(name)) {
+      mounts.requireRunning();
+      var _ =
+          within(
+              deadline,
+              "mounting volume " + name,
+              () -> {
+                options.applyStartingTasks(name);
+                return true;
+              });
+    }
     Path directory =
         hasSpares(name, deadline)
             ? mountWithSpares(name, id, deadline)
-            : mountWithoutSpares(name, id, deadline);
+            : soleMounts.mount(name, id, this::objection, wait, deadline);
     return done("Mountpoint", text(directory.toString()));
   }
 
-  /** Containers share the mount, but not with one whose place they may be taking. */
-  private Path mountWithoutSpares(String name, String id, CallDeadline deadline) {
-    Path alone = mounts.mountAlone(name, id, deadline);
-    if (alone != null) {
-      return alone;
-    }
-    if (!volumes.isShared(name)) {
-      removedTasks.awaitStopped(name, wait);
-    }
-    return mounts.mount(name, id, deadline);
+  /** A mount from before the volume was shared gets no more writers, so that it can end. */
+  private Optional<String> objection(String name) {
+    return volumes.isReadOnly(name) || (volumes.isShared(name) && !mounts.isExclusive(name))
+        ? Optional.empty()
+        : writers.objection(name);
   }
 
   /** Docker has just asked for the volume, so this rarely needs the cluster. */
@@ -198,7 +218,9 @@ final class VolumeDriver {
         soleMounts.isUser(name, id)
             ? null
             : Retries.whileFailing(ErrorCode.DOCKER_FAILED, wait, () -> spares.mount(name, id));
-    return ofReplica == null ? soleMounts.mount(name, id, deadline) : ofReplica;
+    return ofReplica == null
+        ? soleMounts.mount(name, id, SoleMounts.ALONE, wait, deadline)
+        : ofReplica;
   }
 
   private Struct unmount(String name, String id, CallDeadline deadline) {

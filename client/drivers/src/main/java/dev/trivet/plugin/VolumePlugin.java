@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
 /** The running driver: socket, mounts and connections to the cluster. Closed once. */
@@ -36,6 +38,7 @@ public final class VolumePlugin implements AutoCloseable {
   private final DriverCore core;
   private final LostServers lostServers;
   private final Spares spares;
+  private final VolumeOptions options;
   private final PluginSocket socket;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
@@ -58,13 +61,8 @@ public final class VolumePlugin implements AutoCloseable {
     try {
       VolumeDriver driver =
           new VolumeDriver(
-              catalog,
-              mounts,
-              core.soleMounts(),
-              spares,
-              new RemovedTasks(dockerSocket()),
-              wait,
-              this::handOver);
+              catalog, mounts, core.soleMounts(), spares, dockerSocket(), wait, this::handOver);
+      this.options = driver.options();
       this.socket =
           PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
     } catch (IOException | RuntimeException e) {
@@ -151,6 +149,16 @@ public final class VolumePlugin implements AutoCloseable {
   /** The volumes for which a spare waits on this server. */
   public List<String> awaitedVolumes() {
     return spares.awaitedVolumes();
+  }
+
+  /** Applies the options of containers to their volumes. */
+  public VolumeOptions options() {
+    return options;
+  }
+
+  /** When the cluster's volume of this name was created, as far as known. Does not block. */
+  public Optional<Instant> creationOf(String volume) {
+    return catalog.creationOf(volume);
   }
 
   /** Which servers of the swarm are lost. */

@@ -1,16 +1,11 @@
 package dev.trivet.plugin;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.MountStates;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.DriverMountOptions;
 import dev.trivet.proto.log.VolumeRecord;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The fields under {@code Status} in {@code docker volume inspect}, which {@code VolumeUsers} reads
@@ -23,14 +18,6 @@ public final class VolumeStatus {
    */
   public static final String MOUNTED_AT = "mounted_here_at";
 
-  private static final String QUOTA = "quota_bytes";
-  private static final String DURABILITY = "durability";
-  private static final String SHARED = "shared";
-  private static final String SHARING = "sharing";
-  private static final String READ_ONLY = "ro";
-  private static final String SUID = "suid";
-  private static final String SPARES = "spares";
-
   private VolumeStatus() {}
 
   static Map<String, String> of(VolumeRecord volume) {
@@ -38,15 +25,15 @@ public final class VolumeStatus {
         volume.getHoldersCount() > 0 ? MountStates.holders(volume) : List.of(volume.getMountedBy());
     return Map.ofEntries(
         Map.entry("used_bytes", Long.toString(volume.getUsedBytes())),
-        Map.entry(QUOTA, Long.toString(volume.getQuotaBytes())),
+        Map.entry("quota_bytes", Long.toString(volume.getQuotaBytes())),
         Map.entry("mounted", mounted(volume)),
         Map.entry("holders", String.join("; ", holders)),
-        Map.entry(DURABILITY, Durabilities.nameOf(volume.getDurability())),
-        Map.entry(SHARED, String.valueOf(volume.getShared())),
-        Map.entry(SHARING, SharingModes.nameOf(volume.getSharing())),
-        Map.entry(SPARES, String.valueOf(volume.getSpares())),
-        Map.entry(READ_ONLY, String.valueOf(volume.getDriverMountOptions().getReadOnly())),
-        Map.entry(SUID, String.valueOf(volume.getDriverMountOptions().getSuid())));
+        Map.entry("durability", Durabilities.nameOf(volume.getDurability())),
+        Map.entry("shared", String.valueOf(volume.getShared())),
+        Map.entry("sharing", SharingModes.nameOf(volume.getSharing())),
+        Map.entry("spares", String.valueOf(volume.getSpares())),
+        Map.entry("ro", String.valueOf(volume.getDriverMountOptions().getReadOnly())),
+        Map.entry("suid", String.valueOf(volume.getDriverMountOptions().getSuid())));
   }
 
   private static String mounted(VolumeRecord volume) {
@@ -54,39 +41,5 @@ public final class VolumeStatus {
       return "nowhere";
     }
     return MountStates.isAnyLapsed(volume) ? "lapsed" : "on a server";
-  }
-
-  /**
-   * Why a volume does not have the options that a container asks for. Null if it has them, or if
-   * the status does not show them.
-   */
-  public static @Nullable String conflict(
-      String name, Map<String, String> options, Map<String, String> status) {
-    if (!status.keySet().containsAll(List.of(QUOTA, DURABILITY, SHARED, READ_ONLY, SUID))) {
-      return null;
-    }
-    Struct.Builder wanted = Struct.newBuilder();
-    options.forEach(
-        (key, value) -> wanted.putFields(key, Value.newBuilder().setStringValue(value).build()));
-    try {
-      VolumeRecord volume =
-          VolumeRecord.newBuilder()
-              .setName(name)
-              .setQuotaBytes(Long.parseLong(status.getOrDefault(QUOTA, "0")))
-              .setDurability(Durabilities.parse(status.getOrDefault(DURABILITY, "")))
-              .setShared(Boolean.parseBoolean(status.get(SHARED)))
-              // An older driver does not show the mode.
-              .setSharing(SharingModes.parse(status.getOrDefault(SHARING, options.get(SHARING))))
-              .setSpares(Boolean.parseBoolean(status.get(SPARES)))
-              .setDriverMountOptions(
-                  DriverMountOptions.newBuilder()
-                      .setReadOnly(Boolean.parseBoolean(status.get(READ_ONLY)))
-                      .setSuid(Boolean.parseBoolean(status.get(SUID))))
-              .build();
-      DriverOptions.of(wanted.build()).requireMatch(volume);
-      return null;
-    } catch (TrivetException e) {
-      return e.getMessage();
-    }
   }
 }

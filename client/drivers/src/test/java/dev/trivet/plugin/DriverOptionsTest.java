@@ -27,17 +27,13 @@ final class DriverOptionsTest {
 
   @Test
   void anExistingVolumeConflictsOnlyWithAModeThatIsNamed() {
-    Map<String, String> status =
-        VolumeStatus.of(
-            VolumeRecord.newBuilder()
-                .setShared(true)
-                .setSharing(Sharing.SHARING_DELEGATED)
-                .build());
+    VolumeRecord volume =
+        VolumeRecord.newBuilder().setShared(true).setSharing(Sharing.SHARING_DELEGATED).build();
 
-    assertThat(VolumeStatus.conflict("v", Map.of("shared", "true"), status)).isNull();
-    assertThat(VolumeStatus.conflict("v", Map.of("sharing", "delegated"), status)).isNull();
-    assertThat(VolumeStatus.conflict("v", Map.of("sharing", "strict"), status))
-        .contains("exists with sharing=delegated");
+    DriverOptions.of(Map.of("shared", "true")).requireMatch(volume);
+    DriverOptions.of(Map.of("sharing", "delegated")).requireMatch(volume);
+    assertThatThrownBy(() -> DriverOptions.of(Map.of("sharing", "strict")).requireMatch(volume))
+        .hasMessageContaining("exists with sharing=delegated");
   }
 
   @ParameterizedTest

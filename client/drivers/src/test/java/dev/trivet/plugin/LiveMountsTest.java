@@ -82,13 +82,7 @@ final class LiveMountsTest {
             Spares.start(directory, directory.resolve("docker.sock"), catalog, sole, lost)) {
       VolumeDriver driver =
           new VolumeDriver(
-              catalog,
-              mounts,
-              sole,
-              spares,
-              new RemovedTasks(directory.resolve("docker.sock")),
-              LONG,
-              () -> {});
+              catalog, mounts, sole, spares, directory.resolve("docker.sock"), LONG, () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 

@@ -122,6 +122,10 @@ final class LocalMount implements ServedMount {
         : VolumeFiles.open(session, settings, FrontEnd.NONE);
   }
 
+  boolean isShared() {
+    return session.isShared();
+  }
+
   /** Mounts the volume of a session, which is closed if this fails. */
   static LocalMount open(
       Path mountpoint,

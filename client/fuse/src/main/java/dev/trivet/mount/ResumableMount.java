@@ -231,6 +231,11 @@ public final class ResumableMount {
     return sessionId;
   }
 
+  /** Whether other mounts can have the volume too. */
+  public boolean isShared() {
+    return mount.isShared();
+  }
+
   /** Whether the cluster has renewed the session recently. */
   public boolean isConnected() {
     return mount.isCertain();

@@ -69,6 +69,9 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.getUpdateVolume().hasStackOptions()) {
+      return VERSION_0_7;
+    }
     if (command.getStandby().getBegin().getLogIndex() != 0
         || command.getBackupRun().getHistory().getAdded().getLacksStacks()
         || ServerReports.concernsFailover(command.getServerReport())) {

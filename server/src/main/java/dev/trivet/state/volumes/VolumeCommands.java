@@ -15,6 +15,7 @@ import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.Sharing;
+import dev.trivet.proto.log.StackOptions;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.backup.RestoreJobs;
@@ -24,6 +25,7 @@ import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.volumes.internal.claims.Claims;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Table;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,10 @@ public final class VolumeCommands {
    * The maximum per cluster. It bounds the work of listing all volumes or extending all sessions.
    */
   public static final int MAX_VOLUMES = 10_000;
+
+  // A listing of all volumes has these records.
+  private static final int MAX_STACKS = 8;
+  private static final int MAX_STACK_OPTIONS_BYTES = 1_024;
 
   private static final int ROOT_PERMISSIONS = 0755;
   static final Outcome DONE = Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
@@ -252,6 +258,14 @@ public final class VolumeCommands {
     if (command.hasClaim()) {
       changed.setClaim(command.getClaim());
     }
+    if (command.getStackOptions().getSerializedSize() > MAX_STACK_OPTIONS_BYTES) {
+      return EntryContext.refuse(
+          ErrorCode.INVALID_ARGUMENT,
+          "a volume's options have at most " + MAX_STACK_OPTIONS_BYTES + " bytes");
+    }
+    if (command.hasStackOptions()) {
+      record(changed, command.getStackOptions());
+    }
     if (command.hasOwner()) {
       changed.setOwner(command.getOwner());
     }
@@ -259,6 +273,18 @@ public final class VolumeCommands {
     return command.hasSnapshotSchedule()
         ? SnapshotSchedules.set(context, volume.getId(), command.getSnapshotSchedule())
         : updated;
+  }
+
+  private static void record(VolumeRecord.Builder volume, StackOptions options) {
+    List<StackOptions> others =
+        volume.getStackOptionsList().stream()
+            .filter(each -> !each.getStack().equals(options.getStack()))
+            .toList();
+    volume
+        .clearStackOptions()
+        .addAllStackOptions(
+            others.subList(Math.max(0, others.size() - MAX_STACKS + 1), others.size()))
+        .addStackOptions(options);
   }
 
   /**

@@ -165,6 +165,23 @@ public final class Daemon implements AutoCloseable {
     return check(run(timeout, http -> read(http.send("GET", path, NO_BODY))), "GET", path);
   }
 
+  /** Sends a GET that must succeed, and reads no more of the response than it takes to tell. */
+  public boolean isLongerThan(String path, int bytes) {
+    try {
+      return run(
+          requestTimeout,
+          http -> {
+            HttpExchange.Response response = http.send("GET", path, NO_BODY);
+            if (response.status() != 200) {
+              check(read(response), "GET", path);
+            }
+            return response.body().readNBytes(bytes + 1).length > bytes;
+          });
+    } finally {
+      close();
+    }
+  }
+
   /** Sends a tar archive in a request that must succeed. */
   public Reply upload(String method, String path, InputStream tar, long length) {
     Reply reply =

@@ -73,6 +73,28 @@ final class DockerEngine {
     return read(docker -> Optional.ofNullable(docker.findPlugin(name))).orElse(null);
   }
 
+  static boolean isTask(DockerContainer container) {
+    return container.labels().containsKey(ContainerSummary.TASK_LABEL);
+  }
+
+  /** Returns when it has ended. Docker then ignores its restart policy, but swarm does not. */
+  void kill(String container) throws IOException {
+    post("/containers/" + container + "/kill", "");
+  }
+
+  /** Swarm replaces a task whose container has ended, and would not know of a restarted one. */
+  void restart(DockerContainer container) throws IOException {
+    if (isTask(container)) {
+      kill(container.id());
+    } else {
+      post("/containers/" + container.id() + "/restart?t=0", "");
+    }
+  }
+
+  boolean isLongerThan(String path, int bytes) throws IOException {
+    return call(path, url -> daemon.isLongerThan(url, bytes));
+  }
+
   void post(String path, String json) throws IOException {
     var _ =
         call(path, url -> daemon.require("POST", url, json.isEmpty() ? null : Json.parse(json)));

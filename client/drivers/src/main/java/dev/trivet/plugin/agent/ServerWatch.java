@@ -1,5 +1,6 @@
 package dev.trivet.plugin.agent;
 
+import static java.util.Objects.requireNonNull;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.plugin.VolumePlugin;
@@ -7,10 +8,13 @@ import dev.trivet.plugin.internal.failover.Evictions;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServicesGrpc;
+import dev.trivet.swarm.docker.internal.api.ContainerSummary;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +30,9 @@ public final class ServerWatch implements AutoCloseable {
   private static final Duration SUSPECT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration INTERVAL_AFTER_FAILURE = Duration.ofSeconds(30);
   private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(30);
+
+  /** The previous driver may not have seen a container that started this long before its end. */
+  private static final Duration HANDOVER_TIME = Duration.ofSeconds(30);
 
   private interface Round {
     /** Returns the time until the next round. */
@@ -63,6 +70,17 @@ public final class ServerWatch implements AutoCloseable {
       VolumePlugin plugin, Supplier<DockerEngine> docker, @Nullable Evictions evictions) {
     // The agent copies these messages from the driver's standard output to its own.
     VolumeUsers users = new VolumeUsers(docker.get(), VolumeAgent::print);
+    LocalTwins twins = new LocalTwins(docker.get(), plugin::creationOf, VolumeAgent::print);
+    OptionWatch options =
+        new OptionWatch(
+            docker.get(),
+            plugin.options()::apply,
+            Instant.now().minus(HANDOVER_TIME),
+            VolumeAgent::print);
+    OomScores scores = new OomScores(docker.get());
+    // A listing is costly with the containerd image store, so the tasks share one.
+    DockerEngine lister = docker.get();
+    AtomicReference<List<ContainerSummary>> running = new AtomicReference<>(List.of());
     var volumes = VolumesGrpc.newBlockingStub(plugin.channel());
     WorkloadReporter workloads =
         new WorkloadReporter(
@@ -86,8 +104,22 @@ public final class ServerWatch implements AutoCloseable {
             repeat(
                 "container-check",
                 () -> {
-                  users.check();
+                  running.set(lister.runningContainers());
+                  users.check(requireNonNull(running.get()));
                   return users.hasSuspects() ? SUSPECT_INTERVAL : CHECK_INTERVAL;
+                }),
+            repeat("twin-check", () -> twins.check() ? SUSPECT_INTERVAL : CHECK_INTERVAL),
+            repeat(
+                "option-check",
+                () -> {
+                  options.check(requireNonNull(running.get()));
+                  return CHECK_INTERVAL;
+                }),
+            repeat(
+                "oom-scores",
+                () -> {
+                  scores.lower(requireNonNull(running.get()));
+                  return CHECK_INTERVAL;
                 }),
             repeat(
                 "workload-reporter",

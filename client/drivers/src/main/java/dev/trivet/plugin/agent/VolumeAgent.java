@@ -110,7 +110,7 @@ public final class VolumeAgent {
       boolean isCurrent = state == DriverSupervisor.State.CURRENT;
       if (!isCurrent) {
         // The driver of an earlier release leaves this to its agent.
-        users.check();
+        users.check(engine.runningContainers());
       }
       boolean hasKeeper = keeper.install(() -> isCurrent && driver.responds());
       // deploy/image/agent repeats this message.

@@ -5,7 +5,6 @@ import dev.trivet.swarm.docker.internal.api.ContainerSummary;
 import dev.trivet.swarm.docker.internal.api.DockerContainer;
 import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import dev.trivet.swarm.docker.internal.api.MountPoint;
-import dev.trivet.swarm.docker.internal.api.MountSpec;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -16,11 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/**
- * Watches the containers that use volumes. It restarts those whose mount is dead, which Docker does
- * not notice. It also reports options that an existing volume does not have, because Docker passes
- * options to the driver only for a new volume.
- */
+/** Restarts the containers whose mount is dead, which Docker does not notice. */
 final class VolumeUsers {
 
   /** One run of a container. */
@@ -29,9 +24,8 @@ final class VolumeUsers {
   private final DockerEngine engine;
   private final Consumer<String> log;
 
-  // Both hold only runs of the last check.
+  /** Of the last check. */
   private Set<Run> suspects = Set.of();
-  private Set<Run> checked = Set.of();
 
   VolumeUsers(DockerEngine engine, Consumer<String> log) {
     this.engine = engine;
@@ -47,19 +41,17 @@ final class VolumeUsers {
   }
 
   /** A container is restarted when two checks in a row find it on a dead mount. */
-  void check() throws IOException {
+  void check(List<ContainerSummary> running) throws IOException {
     Set<Run> previous = suspects;
-    Set<Run> seen = new HashSet<>();
     suspects = new HashSet<>();
     Map<String, DockerVolume> volumes = new HashMap<>();
-    for (ContainerSummary listed : engine.runningContainers()) {
+    for (ContainerSummary listed : running) {
       DockerContainer container =
           volumesOf(listed.mounts()).isEmpty() ? null : engine.findContainer(listed.id());
       if (container == null || !container.state().isSteady()) {
         continue;
       }
       Run run = new Run(container.id(), container.state().startedAt());
-      seen.add(run);
       for (String name : volumesOf(container.mounts())) {
         DockerVolume volume =
             volumes.containsKey(name) ? volumes.get(name) : engine.findVolume(name);
@@ -67,15 +59,11 @@ final class VolumeUsers {
           continue;
         }
         volumes.put(name, volume);
-        if (!checked.contains(run)) {
-          reportOptions(container, volume);
-        }
         if (isOnDeadMount(run, volume) && suspects.add(run) && previous.contains(run)) {
           restart(container, name);
         }
       }
     }
-    checked = seen;
   }
 
   /** Whether the next check may restart a container, and so should come soon. */
@@ -98,29 +86,10 @@ final class VolumeUsers {
     log.accept(
         "restarting container %s: its mount of volume %s is dead"
             .formatted(container.name(), volume));
-    // Swarm replaces a task whose container has ended, and would not know of a restarted one.
-    boolean isTask = container.labels().containsKey(ContainerSummary.TASK_LABEL);
     try {
-      engine.post("/containers/" + container.id() + (isTask ? "/kill" : "/restart?t=0"), "");
+      engine.restart(container);
     } catch (IOException e) {
       log.accept("failed to restart container " + container.name() + ": " + e.getMessage());
-    }
-  }
-
-  private void reportOptions(DockerContainer container, DockerVolume volume) {
-    String name = volume.name();
-    // Docker keeps with the volume the options that it saw first on this server.
-    Map<String, String> options =
-        container.requestedMounts().stream()
-            .filter(mount -> mount.source().equals(name))
-            .map(MountSpec::driverOptions)
-            .findFirst()
-            .orElse(volume.options());
-    String conflict = VolumeStatus.conflict(name, options, volume.status());
-    if (conflict != null) {
-      log.accept(
-          "WARNING: the options of container %s for volume %s were not applied: %s"
-              .formatted(container.name(), name, conflict));
     }
   }
 }

@@ -171,31 +171,36 @@ final class VolumeAgentTest {
     tellOfContainer(labels, "{}", status);
     VolumeUsers users = new VolumeUsers(docker(), _ -> {});
 
-    users.check();
+    users.check(docker().runningContainers());
     assertThat(changes()).isEmpty();
-    users.check();
+    users.check(docker().runningContainers());
 
     assertThat(String.join("", changes())).isEqualTo(action);
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "'{quota:2k}', quota of 1024 bytes",
-    "'{qouta:1k}', qouta",
-    "'{shared:yes}', shared=false",
-    "'{size:1k}', ''"
-  })
-  void optionsThatAnExistingVolumeLacksAreReportedOnce(String options, String warning)
-      throws IOException {
-    tellOfContainer(
-        "{}", options, "{quota_bytes:1024,durability:fsync,shared:false,ro:false,suid:false}");
-    List<String> log = new ArrayList<>();
-    VolumeUsers users = new VolumeUsers(docker(), log::add);
+  @Test
+  void theOomScoresOfTheNodeAndTheDriverAreLoweredOnce() throws IOException {
+    engine.tells(
+        "/containers/json",
+        """
+        [{Id:d,Names:["/trivet-volume-driver"]},{Id:app},
+         {Id:n,Labels:{com.docker.swarm.service.name:trivet_node-2}}]""");
+    engine.tells("/containers/trivet-volume-driver/json", "{Image:own}");
+    engine.tells("/containers/d/json", "{State:{Pid:11}}");
+    engine.tells("/containers/n/json", "{State:{Pid:12}}");
+    engine.tells("/containers/create", "{Id:h}");
+    engine.tells("/containers/h/wait", "{StatusCode:0}");
+    OomScores scores = new OomScores(docker());
 
-    users.check();
-    users.check();
+    scores.lower(docker().runningContainers());
+    scores.lower(docker().runningContainers());
 
-    assertThat(log).hasSize(warning.isEmpty() ? 0 : 1).allMatch(line -> line.contains(warning));
+    assertThat(engine.asked())
+        .filteredOn(request -> request.contains("/create"))
+        .satisfiesExactly(
+            first -> assertThat(first).contains("-500", "/proc/11/oom_score_adj", "SYS_RESOURCE"),
+            second -> assertThat(second).contains("/proc/12/oom_score_adj"));
+    assertThat(changes()).last().isEqualTo("DELETE /containers/h?force=1");
   }
 
   @Test

@@ -24,7 +24,7 @@ final class OneServer {
   private final Path directory;
   private final int number;
 
-  /** Tests that may run at the same time need different numbers, from 62 to 69. */
+  /** Tests that may run at the same time need different numbers, from 50 to 69. */
   OneServer(Path directory, int number) {
     this.directory = directory;
     this.number = number;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Requests to this server's Docker daemon. Each has a connection of its own, so it is thread-safe.
  * Failures are DOCKER_FAILED.
  */
-final class LocalDocker {
+public final class LocalDocker {
   /** A manager without a leader keeps a request waiting. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -33,12 +33,12 @@ final class LocalDocker {
    *
    * @param id empty if it is in none
    */
-  record Self(String id, boolean isManager) {}
+  public record Self(String id, boolean isManager) {}
 
   /** A running container of a service. */
   record RunningTask(String containerId, String taskId, String serviceId) {}
 
-  LocalDocker(Path socket) {
+  public LocalDocker(Path socket) {
     this.address = new DaemonAddress.Unix(socket);
   }
 
@@ -60,7 +60,7 @@ final class LocalDocker {
     return String.valueOf(failure.getMessage()).contains("not a swarm manager");
   }
 
-  Self self() {
+  public Self self() {
     DockerInfo.Membership swarm = read(DockerApi::info).swarm();
     if (swarm.isInactive()) {
       return new Self("", false);
@@ -95,7 +95,7 @@ final class LocalDocker {
    * first. Those that the swarm has given up come last, because Docker may have abandoned them
    * before their Mount.
    */
-  List<Task> startingTasks(String serverId, String volume) {
+  public List<Task> startingTasks(String serverId, String volume) {
     return tasks("node", serverId).stream()
         .filter(task -> !task.hasStopped() && task.state() != Task.State.RUNNING)
         .filter(task -> ServiceView.volumesOf(task).contains(volume))

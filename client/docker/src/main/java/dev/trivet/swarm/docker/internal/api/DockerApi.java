@@ -67,6 +67,11 @@ public final class DockerApi {
     return find("/containers/" + name + "/json", DockerContainer::parse);
   }
 
+  /** The id of its first process on the server; zero unless it runs. */
+  public long pidOf(String container) {
+    return Fields.of("container", get("/containers/" + container + "/json")).number("State", "Pid");
+  }
+
   /** Returns its id. */
   public String createContainer(Json request) {
     return Fields.of("new container", post("/containers/create", request)).text("Id");
@@ -92,6 +97,12 @@ public final class DockerApi {
   /** Docker waits for every volume driver that the query does not exclude. */
   public DockerVolume.Listing volumes(String query) {
     return DockerVolume.Listing.parse(get(withQuery("/volumes", query)));
+  }
+
+  /** Asks no plugin. */
+  public List<LocalVolume> localVolumes() {
+    Json listing = get(withQuery("/volumes", Daemon.filter("driver", LocalVolume.DRIVER)));
+    return Fields.of("list of volumes", listing).list(LocalVolume::parse, "Volumes");
   }
 
   public @Nullable DockerVolume findVolume(String name) {

@@ -8,6 +8,7 @@ import java.util.Map;
  * @param type such as volume, bind or tmpfs
  * @param source a volume's name or a path; empty for an anonymous volume and a tmpfs
  * @param target empty only in a service whose tasks Docker rejects
+ * @param subpath the volume's directory that is mounted; empty for its root
  * @param driver empty for that of the existing volume, or else the local one
  * @param driverOptions for a volume that does not exist yet
  * @param volumeLabels for a volume that does not exist yet
@@ -17,6 +18,7 @@ public record MountSpec(
     String source,
     String target,
     boolean isReadOnly,
+    String subpath,
     String driver,
     Map<String, String> driverOptions,
     Map<String, String> volumeLabels) {
@@ -30,6 +32,7 @@ public record MountSpec(
         mount.textOrEmpty("Source"),
         mount.textOrEmpty("Target"),
         mount.flagOrFalse("ReadOnly"),
+        mount.textOrEmpty("VolumeOptions", "Subpath"),
         mount.textOrEmpty("VolumeOptions", "DriverConfig", "Name"),
         mount.textMap("VolumeOptions", "DriverConfig", "Options"),
         mount.textMap("VolumeOptions", "Labels"));

@@ -222,9 +222,16 @@ abstract class ResponsesContract {
                 List.of("MODE=fast"),
                 Map.of("role", "front"),
                 List.of(
-                    new MountSpec("bind", "/srv", "/srv", true, "", Map.of(), Map.of()),
+                    new MountSpec("bind", "/srv", "/srv", true, "", "", Map.of(), Map.of()),
                     new MountSpec(
-                        "volume", "data", "/data", false, "local", TMPFS, Map.of("keep", "yes"))),
+                        "volume",
+                        "data",
+                        "/data",
+                        false,
+                        "",
+                        "local",
+                        TMPFS,
+                        Map.of("keep", "yes"))),
                 List.of(
                     new ContainerSpec.FileReference(
                         "password-1",
@@ -321,7 +328,7 @@ abstract class ResponsesContract {
                 app.mounts(),
                 List.of(
                     new MountSpec(
-                        "volume", "scratch", "/scratch", false, "local", TMPFS, Map.of()))));
+                        "volume", "scratch", "/scratch", false, "", "local", TMPFS, Map.of()))));
     assertThat(started).isBetween(swarm.service("web").createdAt(), docker.info().systemTime());
     assertThat(listed)
         .isEqualTo(
