@@ -30,6 +30,10 @@
       <artifactId>snakeyaml</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
       <type>test-jar</type>

@@ -17,6 +17,7 @@ import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.Users;
 import dev.trivet.swarm.internal.operations.Heartbeat;
+import dev.trivet.swarm.internal.operations.SecondWriters;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -27,6 +28,9 @@ import java.util.stream.Stream;
  * image changes, so whatever the operator has set on the services stays.
  */
 public final class Upgrade {
+  /** The highest feature level of 0.7, whose drivers admit one writer to an exclusive volume. */
+  private static final int ONE_WRITER_LEVEL = 10;
+
   private Upgrade() {}
 
   /**
@@ -50,6 +54,12 @@ public final class Upgrade {
         new ClusterConnection(session, deployment.hosts(), credentials)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
+      // Once a node is upgraded, the command must be able to continue or to go back.
+      if (deployment.agent() != null
+          && cluster.status().getMembersList().stream()
+              .allMatch(member -> member.getMaxFeatureLevel() < ONE_WRITER_LEVEL)) {
+        SecondWriters.requireNone(session.swarm().services(), cluster.client().volumes().list());
+      }
       Preflight preflight = new Preflight(session, next);
       preflight.require(deployment.usableServers(), List.of());
       Image image = preflight.retain(deployment.usableServers());

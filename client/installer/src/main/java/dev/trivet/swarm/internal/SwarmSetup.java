@@ -3,6 +3,7 @@ package dev.trivet.swarm.internal;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.SwarmSettings;
 import java.util.Collection;
@@ -54,6 +55,10 @@ public final class SwarmSetup {
         .change(
             "add " + server + " to the swarm",
             () -> {
+              Service agent = session.swarm().findService(Deployment.AGENT);
+              if (agent != null) {
+                EarlyDriver.start(session, agent, server);
+              }
               List<SwarmNode> managers =
                   session.swarm().nodes().stream().filter(SwarmNode::isManager).toList();
               SwarmSettings settings = session.swarm().settings();
