@@ -14,6 +14,8 @@ import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.Cause.Kind;
 import dev.trivet.proto.internal.services.CheckRequest;
+import dev.trivet.proto.internal.services.Footprint;
+import dev.trivet.proto.internal.services.FootprintsRequest;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServiceCheck.State;
@@ -251,8 +253,7 @@ final class ServiceCheckTest {
   void anEvictionIsAFindingUntilItsServerIsBackAndItIsOld() {
     EvictionLabels.pause(swarm.node(2).at("Spec"), Instant.parse("2020-01-01T00:00:00Z"));
     assertThat(check().getServers(1).getIsEvicted()).isTrue();
-    assertThat(evictions(root))
-        .containsExactly("Server host2 stopped responding, so its services were moved");
+    assertThat(evictions(root)).containsExactly("Server host2 stopped responding, and was evicted");
     assertThat(evictions(driver)).singleElement().asString().doesNotContain("host2");
 
     EvictionLabels.release(swarm.node(2).at("Spec"));
@@ -280,6 +281,44 @@ final class ServiceCheckTest {
 
     assertThat(services(root).check(CheckRequest.getDefaultInstance()).getFailoverProblemsList())
         .containsExactly("host3 cannot remove tasks");
+  }
+
+  @Test
+  void aDrainedManagerWithoutADriverIsNamed() {
+    swarm.node(3).put("ID", "never-reported").child("Spec").put("Availability", "drain");
+
+    ServicesCheck check =
+        services(root)
+            .check(CheckRequest.newBuilder().setSwarm(swarm.survey(1).getSwarm()).build());
+
+    assertThat(check.getFailoverProblemsList())
+        .anyMatch(problem -> problem.startsWith("host3 is a manager without a volume driver"));
+  }
+
+  @Test
+  void aFootprintHasWhatOnlyTheServersShowAlsoOfALostOne() {
+    swarm
+        .deploy("web", volume("db", "") + "," + volume("cache", ""))
+        .child("TaskTemplate", "ContainerSpec")
+        .put("Image", "shop");
+    swarm.run(2, "web", "", "local", "/var/lib/mysql");
+    swarm.setImages(2, "{Id: 'sha256:1', RepoTags: ['shop:latest']}");
+    EvictionLabels.pause(swarm.node(2).at("Spec"), Instant.EPOCH);
+    swarm.report(driver);
+    FootprintsRequest request = FootprintsRequest.newBuilder().setNeedsQuorum(true).build();
+
+    assertThat(services(driver).listFootprints(request).getByServiceIdOrThrow("web"))
+        .isEqualTo(
+            Footprint.newBuilder()
+                .addAnonymousTargets("/var/lib/mysql")
+                .addPortableVolumes("db")
+                .setLocalImage("shop:latest")
+                .addAllServersWithoutImage(List.of("id1", "id3"))
+                .build());
+    try (TrivetClient alice = connect().user("alice", SecureCluster.PASSWORD).connect()) {
+      assertThatThrownBy(() -> services(alice).listFootprints(request))
+          .hasMessageContaining("PERMISSION_DENIED");
+    }
   }
 
   @Test

@@ -73,7 +73,7 @@ public final class Removal {
             progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
     // No driver is left to do this when a lost server returns.
     session.swarm().nodes().stream()
-        .filter(EvictionLabels::isEvicted)
+        .filter(EvictionLabels::isMarked)
         .forEach(
             node ->
                 progress.change(

@@ -115,7 +115,7 @@ final class AuditedCalls {
     add(ALWAYS, "trivet.standby.v1.Standby", "Promote");
     add(NEVER, "trivet.erasure.v1.Erasure", "GetErasure");
     add(ALWAYS, "trivet.erasure.v1.Erasure", "StartErasure");
-    add(NEVER, "trivet.services.v1.Services", "Report Check ExchangeSilences");
+    add(NEVER, "trivet.services.v1.Services", "Report Check ExchangeSilences ListFootprints");
     add(NEVER, "trivet.scrub.v1.Scrub", "GetScrub");
     add(ALWAYS, "trivet.scrub.v1.Scrub", "StartScrub");
     add(NEVER, "trivet.sessions.v1.MountSessions", "RequestLocks Acknowledge");

@@ -56,6 +56,7 @@ enum RequiredAccess {
           Map.entry("trivet.v1.Admin/Status", USER),
           Map.entry("trivet.services.v1.Services/Report", USER),
           Map.entry("trivet.services.v1.Services/ExchangeSilences", USER),
+          Map.entry("trivet.services.v1.Services/ListFootprints", USER),
           Map.entry("trivet.monitor.v1.Monitor", USER_OR_MORE),
           Map.entry("trivet.console.v1.Console/GetOverview", JUDGED),
           Map.entry("trivet.console.v1.Console/PresignUrl", USER),

@@ -38,7 +38,7 @@ final class ServiceFindings {
         Findings.warning(
             Kind.SERVER_EVICTED,
             (viewer.isRoot() ? "Server " + name : "A server")
-                + " stopped responding, so its services were moved",
+                + " stopped responding, and was evicted",
             server.getIsEvicted()
                 ? "start it again or replace it; 'trivet swarm status' shows the services"
                 : "it has returned; find out why its network or power failed");

@@ -20,7 +20,7 @@ final class ServicesOutput {
   static void print(ServicesCheck check, Output output) {
     for (SwarmServer server : evicted(check)) {
       output.line(
-          "%s was lost at %s, so its services were moved%s"
+          "%s was lost at %s, and was evicted%s"
               .formatted(
                   server.getHostname(),
                   Instant.ofEpochMilli(server.getEvictedMillis()),
@@ -34,7 +34,8 @@ final class ServicesOutput {
     check.getServicesList().forEach(service -> table.row(service.getName(), answer(service)));
     table.print(output);
     if (check.getServicesList().stream()
-        .anyMatch(service -> service.getCausesCount() > 0 || service.hasSpares())) {
+        .anyMatch(
+            service -> service.getCausesCount() > 0 || service.hasSpares() || isSlower(service))) {
       output.line("");
     }
     check.getServicesList().stream()
@@ -46,6 +47,12 @@ final class ServicesOutput {
               .filter(cause -> cause.getKind() != Cause.Kind.FEW_MANAGERS)
               .toList();
       own.forEach(cause -> print(service.getName(), cause, output));
+      if (own.isEmpty() && isSlower(service)) {
+        output.line(
+            service.getName()
+                + ": a failover waits for swarm, because "
+                + service.getSlowerBecause());
+      }
     }
     if (check.hasManagers()) {
       print("all services", check.getManagers(), output);
@@ -58,6 +65,11 @@ final class ServicesOutput {
     if (check.getOmittedServices() > 0) {
       output.line(check.getOmittedServices() + " more services are too many to check");
     }
+  }
+
+  private static boolean isSlower(ServiceCheck service) {
+    return !service.getSlowerBecause().isEmpty()
+        && service.getState() != ServiceCheck.State.MARKED_LOCAL;
   }
 
   private static List<SwarmServer> evicted(ServicesCheck check) {
@@ -110,6 +122,7 @@ final class ServicesOutput {
                     .put("name", service.getName())
                     .put("state", lowerCase(service.getState()))
                     .put("alerts", service.getIsAlerting())
+                    .put("slower_because", service.getSlowerBecause())
                     .put("volumes", service.getVolumesList())
                     .put("holder", service.getSpares().getHolder())
                     .put("spares", service.getSpares().getReadyList())

@@ -2,6 +2,7 @@ package dev.trivet.api.internal.services;
 
 import dev.trivet.proto.internal.services.Cause;
 import dev.trivet.proto.internal.services.Cause.Kind;
+import dev.trivet.proto.internal.services.Footprint;
 import dev.trivet.proto.internal.services.LocalImage;
 import dev.trivet.proto.internal.services.LocalVolume;
 import dev.trivet.proto.internal.services.Mount;
@@ -70,6 +71,35 @@ final class ServiceCauses {
         .sorted(Comparator.comparing(Cause::getKind))
         .limit(MAX_CAUSES)
         .toList();
+  }
+
+  /** The facts that a manager cannot read from the service's settings. */
+  Footprint footprint() {
+    Footprint.Builder footprint = Footprint.newBuilder().setLocalImage(service.getLocalImage());
+    facts
+        .lastMountedBy(service)
+        .filter(real -> real.getSource().isEmpty() && isLocalDriver(real))
+        .map(Mount::getTarget)
+        .filter(target -> !target.equals(UNUSED_VOLUME))
+        .distinct()
+        .sorted()
+        .forEach(footprint::addAnonymousTargets);
+    for (Mount mount : service.getMountsList()) {
+      List<String> names = facts.namesOf(service, mount);
+      if (isLocalDriver(mount)
+          && !names.isEmpty()
+          && names.stream().noneMatch(name -> isOnLocalDisk(mount, name))) {
+        footprint.addPortableVolumes(mount.getSource());
+      }
+    }
+    List<LocalImage> copies =
+        facts.swarm().getServersList().stream().flatMap(each -> imageOn(each).stream()).toList();
+    if (!copies.isEmpty() && copies.stream().noneMatch(LocalImage::getIsPulled)) {
+      servers.stream()
+          .filter(server -> !mayHaveImage(server))
+          .forEach(server -> footprint.addServersWithoutImage(server.getId()));
+    }
+    return footprint.build();
   }
 
   private boolean isDeclared(String target) {
@@ -242,18 +272,11 @@ final class ServiceCauses {
     }
   }
 
-  /** A server that has not reported all its images may have this one. */
   private void checkImage() {
     if (service.getLocalImage().isEmpty() || servers.size() < 2) {
       return;
     }
-    List<SwarmServer> possible =
-        servers.stream()
-            .filter(
-                server ->
-                    facts.reportOf(server).map(report -> report.getIsIncomplete()).orElse(true)
-                        || imageOn(server).isPresent())
-            .toList();
+    List<SwarmServer> possible = servers.stream().filter(this::mayHaveImage).toList();
     if (possible.size() == 1
         && imageOn(possible.getFirst()).filter(image -> !image.getIsPulled()).isPresent()) {
       add(
@@ -261,6 +284,12 @@ final class ServiceCauses {
           "only %s has its image %s".formatted(hostnames(possible), service.getLocalImage()),
           "push the image to a registry and deploy again, or copy it to the other servers with 'docker save' and 'docker load'");
     }
+  }
+
+  /** A server that has not reported all its images may have this one. */
+  private boolean mayHaveImage(SwarmServer server) {
+    return facts.reportOf(server).map(report -> report.getIsIncomplete()).orElse(true)
+        || imageOn(server).isPresent();
   }
 
   private Optional<LocalImage> imageOn(SwarmServer server) {

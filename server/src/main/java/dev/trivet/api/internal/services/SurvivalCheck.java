@@ -2,6 +2,7 @@ package dev.trivet.api.internal.services;
 
 import dev.trivet.proto.internal.services.Baseline;
 import dev.trivet.proto.internal.services.Cause;
+import dev.trivet.proto.internal.services.Footprints;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServiceCheck;
 import dev.trivet.proto.internal.services.ServiceCheck.State;
@@ -16,6 +17,7 @@ import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -69,23 +71,35 @@ public final class SurvivalCheck {
       @Nullable Baseline baseline,
       List<VolumeRecord> volumes,
       @Nullable Swarm current) {
-    // Several swarms may use one cluster. Of each, the newest description counts.
-    Map<String, Swarm> swarms = new TreeMap<>();
-    reports.stream()
-        .filter(ServerReport::hasSwarm)
-        .sorted(Comparator.comparingLong(ServerReport::getReportedMillis))
-        .forEach(report -> swarms.put(report.getSwarm().getId(), report.getSwarm()));
-    if (current != null) {
-      swarms.clear();
-      swarms.put(current.getId(), current);
-    }
+    Collection<Swarm> swarms = current == null ? swarmsOf(reports) : List.of(current);
     SurvivalCheck check = new SurvivalCheck(Objects.requireNonNullElse(baseline, NOTHING_IS_NEW));
-    swarms.values().forEach(swarm -> check.add(new SwarmFacts(swarm, reports, volumes)));
+    swarms.forEach(swarm -> check.add(new SwarmFacts(swarm, reports, volumes)));
     check.services.sort(
         Comparator.comparing((ServiceCheck service) -> !service.getIsAlerting())
             .thenComparing(ServiceCheck::getState)
             .thenComparing(ServiceCheck::getName));
     return check.result.addAllServices(check.services).build();
+  }
+
+  static Footprints footprints(List<ServerReport> reports, List<VolumeRecord> volumes) {
+    Footprints.Builder footprints = Footprints.newBuilder();
+    for (Swarm swarm : swarmsOf(reports)) {
+      SwarmFacts facts = new SwarmFacts(swarm, reports, volumes);
+      for (ServiceSpec service : swarm.getServicesList()) {
+        footprints.putByServiceId(service.getId(), new ServiceCauses(facts, service).footprint());
+      }
+    }
+    return footprints.build();
+  }
+
+  /** Several swarms may use one cluster. Of each, the newest description counts. */
+  private static Collection<Swarm> swarmsOf(List<ServerReport> reports) {
+    Map<String, Swarm> swarms = new TreeMap<>();
+    reports.stream()
+        .filter(ServerReport::hasSwarm)
+        .sorted(Comparator.comparingLong(ServerReport::getReportedMillis))
+        .forEach(report -> swarms.put(report.getSwarm().getId(), report.getSwarm()));
+    return swarms.values();
   }
 
   private void add(SwarmFacts facts) {
@@ -116,9 +130,29 @@ public final class SurvivalCheck {
                   result.addFailoverProblems(
                       ServiceCauses.printable(server.getHostname() + " " + problem)));
     }
+    addMissingVotes(facts, managers);
     result
         .addAllServers(swarm.getServersList())
         .setOmittedServices(result.getOmittedServices() + swarm.getOmittedServices());
+  }
+
+  /**
+   * Swarm starts no agent on a manager that is drained or paused. That matters if the others are no
+   * majority once one of them is lost.
+   */
+  private void addMissingVotes(SwarmFacts facts, long managers) {
+    List<SwarmServer> absent =
+        facts.swarm().getServersList().stream()
+            .filter(server -> server.getIsManager() && !server.getIsUsable())
+            .filter(server -> facts.reportOf(server).isEmpty())
+            .toList();
+    if ((managers - absent.size() - 1) * 2 <= managers) {
+      for (SwarmServer server : absent) {
+        result.addFailoverProblems(
+            ServiceCauses.printable(server.getHostname())
+                + " is a manager without a volume driver, so it has no vote on lost servers; make it active until its driver has started");
+      }
+    }
   }
 
   private ServiceCheck check(SwarmFacts facts, ServiceSpec service, @Nullable Cause fewManagers) {

@@ -5,6 +5,8 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.internal.services.CheckRequest;
+import dev.trivet.proto.internal.services.Footprints;
+import dev.trivet.proto.internal.services.FootprintsRequest;
 import dev.trivet.proto.internal.services.Reported;
 import dev.trivet.proto.internal.services.ServerReport;
 import dev.trivet.proto.internal.services.ServicesCheck;
@@ -70,6 +72,22 @@ public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
             auth.caller().requireRootOrRole(view, DriverRole.NAME);
           }
           return silences.exchange(report);
+        });
+  }
+
+  @Override
+  public void listFootprints(FootprintsRequest request, StreamObserver<Footprints> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          if (request.getNeedsQuorum()) {
+            Calls.awaitBarrier(log.readBarrier());
+          }
+          try (ReadView view = store.view()) {
+            auth.caller().requireRootOrRole(view, DriverRole.NAME);
+            return SurvivalCheck.footprints(
+                ServerReports.recent(view, clock.millis()), VolumeQueries.volumes(view));
+          }
         });
   }
 

@@ -101,6 +101,14 @@ final class SwarmFacts {
     return mountsByService.getOrDefault(service.getId(), List.of());
   }
 
+  /** The same on every server that has reported, also a lost one. */
+  Stream<Mount> lastMountedBy(ServiceSpec service) {
+    return reportsByServer.values().stream()
+        .flatMap(report -> report.getMountsList().stream())
+        .filter(mount -> mount.getServiceId().equals(service.getId()))
+        .map(TaskMount::getMount);
+  }
+
   /** The volumes that a mount stands for: one, or with a template, one for each replica. */
   List<String> namesOf(ServiceSpec service, Mount mount) {
     String name = expand(mount.getSource(), "Service.Name", service.getName());

@@ -3,13 +3,16 @@ package dev.trivet.swarm.docker.internal;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.TaskSpec;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates placement constraints. Source: Docker's reference of {@code service create
- * --constraint}. Only the name of a label is case-sensitive.
+ * Evaluates placement constraints as swarm does. Only the name of a label is case-sensitive, and a
+ * constraint with an unknown key or a malformed address excludes every server.
+ *
+ * <p>Source: NodeMatches in manager/constraint/constraint.go of SwarmKit.
  */
 public final class Constraints {
   private static final Pattern FORM = Pattern.compile("\\s*(.*?)\\s*(==|!=)\\s*(.*?)\\s*");
@@ -18,15 +21,26 @@ public final class Constraints {
 
   private Constraints() {}
 
-  public static boolean allow(TaskSpec task, SwarmNode server) {
-    return task.constraints().stream().allMatch(constraint -> allows(constraint, server));
+  /** The first constraint that keeps the task from the server. */
+  public static Optional<String> against(TaskSpec task, SwarmNode server) {
+    return task.constraints().stream().filter(each -> !holds(each, server)).findFirst();
   }
 
-  /** A constraint that this class does not understand excludes no server. */
-  static boolean allows(String constraint, SwarmNode server) {
+  private static boolean holds(String constraint, SwarmNode server) {
     Matcher parts = FORM.matcher(constraint);
-    String value = parts.matches() ? valueOf(parts.group(1), server) : null;
-    return value == null || value.equalsIgnoreCase(parts.group(3)) == parts.group(2).equals("==");
+    if (!parts.matches()) {
+      return false;
+    }
+    boolean mustMatch = parts.group(2).equals("==");
+    if (parts.group(1).equalsIgnoreCase("node.ip")) {
+      try {
+        return Subnets.overlap(parts.group(3), server.statusAddress()) == mustMatch;
+      } catch (IllegalArgumentException _) {
+        return false;
+      }
+    }
+    String value = valueOf(parts.group(1), server);
+    return value != null && value.equalsIgnoreCase(parts.group(3)) == mustMatch;
   }
 
   private static @Nullable String valueOf(String key, SwarmNode server) {

@@ -13,6 +13,7 @@ import java.util.Optional;
  */
 public final class EvictionLabels {
   private static final String PAUSED = "dev.trivet.evicted";
+  private static final String HIDDEN = "dev.trivet.hidden";
   private static final String LAST = "dev.trivet.last-eviction";
   private static final String AVAILABILITY = "Availability";
   private static final String LABELS = "Labels";
@@ -23,6 +24,16 @@ public final class EvictionLabels {
     return server.labels().containsKey(PAUSED);
   }
 
+  /** Whether swarm hears the server although it does not respond to the managers' probes. */
+  public static boolean isHidden(SwarmNode server) {
+    return server.labels().containsKey(HIDDEN);
+  }
+
+  /** Whether {@link #release} would change it. */
+  public static boolean isMarked(SwarmNode server) {
+    return isEvicted(server) || isHidden(server);
+  }
+
   public static Optional<Instant> lastEviction(SwarmNode server) {
     try {
       return Optional.of(Instant.parse(server.label(LAST)));
@@ -31,9 +42,9 @@ public final class EvictionLabels {
     }
   }
 
-  /** Pauses a server by its spec, unless it is paused or drained already. */
+  /** Pauses a server by its spec, unless it is hidden, or paused or drained already. */
   public static void pause(Json spec, Instant now) {
-    if (spec.text(AVAILABILITY).equals("active")) {
+    if (spec.text(AVAILABILITY).equals("active") && !spec.has(LABELS, HIDDEN)) {
       spec.put(AVAILABILITY, "pause").child(LABELS).put(PAUSED, "true");
       recordTime(spec, now);
     }
@@ -43,8 +54,20 @@ public final class EvictionLabels {
     spec.child(LABELS).put(LAST, now.truncatedTo(ChronoUnit.SECONDS));
   }
 
-  /** Ends Trivet's pause. If an operator has drained the server meanwhile, it stays drained. */
+  /** Ends Trivet's pause, and prevents another until {@link #release}. */
+  public static void markHidden(Json spec) {
+    release(spec);
+    spec.child(LABELS).put(HIDDEN, "true");
+  }
+
+  /**
+   * Removes Trivet's marks and ends its pause. If an operator has drained the server meanwhile, it
+   * stays drained.
+   */
   public static void release(Json spec) {
+    if (spec.has(LABELS, HIDDEN)) {
+      spec.at(LABELS).remove(HIDDEN);
+    }
     if (spec.has(LABELS, PAUSED)) {
       spec.at(LABELS).remove(PAUSED);
       if (spec.text(AVAILABILITY).equals("pause")) {

@@ -58,7 +58,7 @@ public final class ServerSurvey {
     for (DockerVolume volume : daemon.volumes(Daemon.filter("driver", "local")).volumes()) {
       String name = volume.name();
       if (!DockerVolume.isAnonymous(name)) {
-        boolean isOffDisk = SwarmSurvey.isOffDisk(volume.options());
+        boolean isOffDisk = DockerVolume.isOffDisk(volume.options());
         volumes.put(name, LocalVolume.newBuilder().setName(name).setIsOffDisk(isOffDisk).build());
       }
     }

@@ -4,6 +4,7 @@ import dev.trivet.proto.internal.services.Mount;
 import dev.trivet.proto.internal.services.ServiceSpec;
 import dev.trivet.proto.internal.services.Swarm;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
+import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import dev.trivet.swarm.docker.internal.api.MountSpec;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
@@ -12,19 +13,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Describes a swarm's servers and services. The same swarm gives the same bytes. */
 public final class SwarmSurvey {
-  private static final String MARK = "dev.trivet.local";
-  private static final Set<String> YES = Set.of("", "true", "yes", "on", "1");
-  private static final Set<String> NO = Set.of("false", "no", "off", "0");
-
   private static final Pattern OWN_SERVICE =
       Pattern.compile("trivet(_node-\\d+|-driver_agent|-helper-[0-9a-f]{8}|-backups|-standby)");
   private static final String NODE_DATA = "/var/lib/trivet";
@@ -83,26 +75,19 @@ public final class SwarmSurvey {
             .setIsGlobal(spec.isGlobal())
             .setReplicas(Math.clamp(spec.replicas(), 0, Integer.MAX_VALUE))
             .setStartsFirst(spec.updateStartsFirst() || spec.rollbackStartsFirst())
-            .setLocalImage(localImage(service.image()))
+            .setLocalImage(service.container().localImage())
             .setAlwaysRestarts(task.restartsAfterSuccess() && task.maxRestartAttempts() == 0)
             .setMaxReplicasPerServer(Math.clamp(task.maxReplicasPerNode(), 0, Integer.MAX_VALUE))
             .addAllConstraints(constraints);
     for (int index = 0; index < servers.size(); index++) {
       SwarmNode server = servers.get(index);
-      if (!Constraints.allow(task, server)) {
+      if (Constraints.against(task, server).isPresent()) {
         described.addExcludedServers(index);
       }
     }
-    // Compose's "labels" and "deploy.labels" are easily confused, so both count.
-    addMarks(described, spec.labels().get(MARK));
-    addMarks(described, service.container().labels().get(MARK));
-    for (MountSpec mount : service.container().mounts()) {
-      described.addMounts(describe(mount));
-      String mark = mount.volumeLabels().get(MARK);
-      if (mark != null && YES.contains(mark.strip().toLowerCase(Locale.ROOT))) {
-        described.addMarkedMounts(path(mount.target()));
-      }
-    }
+    LocalMarks marks = LocalMarks.of(spec);
+    described.setIsMarkedLocal(marks.isWholeService()).addAllMarkedMounts(marks.mounts());
+    service.container().mounts().forEach(mount -> described.addMounts(describe(mount)));
     services.add(described.build());
   }
 
@@ -114,50 +99,14 @@ public final class SwarmSurvey {
                 .anyMatch(mount -> mount.target().equals(NODE_DATA)));
   }
 
-  private static void addMarks(ServiceSpec.Builder service, @Nullable String label) {
-    if (label == null) {
-      return;
-    }
-    String word = label.strip().toLowerCase(Locale.ROOT);
-    if (YES.contains(word)) {
-      service.setIsMarkedLocal(true);
-    } else if (!NO.contains(word)) {
-      Stream.of(label.split(",", -1))
-          .map(String::strip)
-          .filter(mark -> !mark.isEmpty())
-          .forEach(mark -> service.addMarkedMounts(path(mark)));
-    }
-  }
-
   private static Mount describe(MountSpec mount) {
     return Mount.newBuilder()
         .setIsBind(mount.isBind())
-        .setSource(path(mount.source()))
-        .setTarget(path(mount.target()))
+        .setSource(LocalMarks.path(mount.source()))
+        .setTarget(LocalMarks.path(mount.target()))
         .setIsReadOnly(mount.isReadOnly())
         .setDriver(mount.isBind() || mount.isVolume() ? mount.driver() : mount.type())
-        .setIsOffDisk(isOffDisk(mount.driverOptions()))
+        .setIsOffDisk(DockerVolume.isOffDisk(mount.driverOptions()))
         .build();
-  }
-
-  /** Whether the options of a local volume mount something other than a disk of the server. */
-  static boolean isOffDisk(Map<String, String> options) {
-    return options.getOrDefault("type", "").matches("nfs4?|cifs|smb3|ceph|glusterfs|tmpfs");
-  }
-
-  private static String path(String text) {
-    return text.replaceFirst("(?<=.)/+$", "");
-  }
-
-  /** Swarm adds the digest to the name of an image that it has found in a registry. */
-  private static String localImage(String image) {
-    if (image.contains("@")) {
-      return "";
-    }
-    String name = image.replaceFirst("^(index\\.)?docker\\.io/", "").replaceFirst("^library/", "");
-    if (name.matches("[0-9a-f]{64}")) {
-      return "sha256:" + name;
-    }
-    return name.lastIndexOf(':') > name.lastIndexOf('/') ? name : name + ":latest";
   }
 }

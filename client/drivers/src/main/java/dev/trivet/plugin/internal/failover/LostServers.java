@@ -1,10 +1,13 @@
 package dev.trivet.plugin.internal.failover;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.internal.services.Footprint;
+import dev.trivet.proto.internal.services.FootprintsRequest;
 import dev.trivet.proto.internal.services.ServicesGrpc;
 import dev.trivet.proto.internal.services.SilenceReport;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.DockerInfo;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
@@ -19,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -32,7 +36,7 @@ import jdk.net.ExtendedSocketOptions;
  * busy the server's programs are. The managers compare their results through Trivet's leader, so
  * the rule also works while the swarm has none. Thread-safe.
  */
-public final class LostServers implements AutoCloseable {
+public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   /** A gap of five seconds stays below it, even if ARP needs another second afterwards. */
   public static final Duration DEFAULT_LIMIT = Duration.ofSeconds(6);
 
@@ -88,22 +92,27 @@ public final class LostServers implements AutoCloseable {
   }
 
   /**
-   * Does not block. It is false as soon as the server responds, and if the managers cannot agree.
+   * Does not block. It is false as soon as the server responds, if the managers cannot agree, and
+   * once swarm has shown that it still hears the server.
    */
+  @Override
   public boolean isLost(String serverId) {
     Reports latest = reports;
     List<SilenceReport> all = new ArrayList<>(List.of(ownReport()));
     if (nanoTime.getAsLong() - latest.requestedNanos() < REPORTS_VALID.toNanos()) {
       all.addAll(latest.others());
     }
-    return isSilent(serverId) && members.isLost(serverId, all, limit);
+    return isSilent(serverId)
+        && !members.isHidden(serverId)
+        && members.isLost(serverId, all, limit);
   }
 
   /**
    * Whether the server responds to this one, and is not lost to the others. The cluster may be
    * unavailable until the server is back, so then this server decides alone.
    */
-  boolean hasReturned(String serverId) {
+  @Override
+  public boolean hasReturned(String serverId) {
     if (!serverId.equals(members.ownId())
         && !(silences.hasEverResponded(serverId) && silences.of(serverId).isZero())) {
       return false;
@@ -115,8 +124,14 @@ public final class LostServers implements AutoCloseable {
     }
   }
 
-  Members members() {
+  @Override
+  public Members members() {
     return members;
+  }
+
+  /** False until {@link #start}. */
+  public boolean isManager() {
+    return members.isManager();
   }
 
   boolean hasEverResponded(String serverId) {
@@ -138,8 +153,23 @@ public final class LostServers implements AutoCloseable {
         .anyMatch(silence -> !silence.isZero() && silence.compareTo(limit.plus(FAILOVER)) < 0);
   }
 
+  /** Whether a server is silent that swarm has not given up, so that it may have to be evicted. */
+  boolean mayHaveToEvict() {
+    return members.servers().stream()
+        .filter(server -> !server.isDown() && !EvictionLabels.isHidden(server))
+        .anyMatch(server -> !silences.of(server.id()).isZero());
+  }
+
+  /** Throws {@link StatusRuntimeException} unless a cluster with a quorum responds. */
+  Map<String, Footprint> readFootprints() {
+    return ServicesGrpc.newBlockingStub(cluster)
+        .withDeadlineAfter(CLUSTER_TIMEOUT)
+        .listFootprints(FootprintsRequest.newBuilder().setNeedsQuorum(true).build())
+        .getByServiceIdMap();
+  }
+
   /** Sends requests on a connection of their own. Failures are DOCKER_FAILED. */
-  <T> T withDocker(Function<DockerApi, T> requests) {
+  public <T> T withDocker(Function<DockerApi, T> requests) {
     try (Daemon daemon = new Daemon(docker, DOCKER_TIMEOUT)) {
       return requests.apply(new DockerApi(daemon));
     }

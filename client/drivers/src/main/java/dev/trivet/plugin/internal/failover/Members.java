@@ -2,6 +2,7 @@ package dev.trivet.plugin.internal.failover;
 
 import com.google.common.net.HostAndPort;
 import dev.trivet.proto.internal.services.SilenceReport;
+import dev.trivet.swarm.docker.internal.EvictionLabels;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,15 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
 
   boolean isManager() {
     return !servers.isEmpty();
+  }
+
+  boolean hasOneManager() {
+    return servers.stream().filter(Members::isVoter).count() == 1;
+  }
+
+  boolean isHidden(String serverId) {
+    return servers.stream()
+        .anyMatch(server -> server.id().equals(serverId) && EvictionLabels.isHidden(server));
   }
 
   /** Whether a majority of all managers have had no response from the server for this long. */

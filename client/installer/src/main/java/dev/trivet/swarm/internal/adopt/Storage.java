@@ -1,11 +1,11 @@
 package dev.trivet.swarm.internal.adopt;
 
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.HostPaths;
 import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import dev.trivet.swarm.docker.internal.api.MountPoint;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.compose.ComposeProject;
-import dev.trivet.swarm.internal.compose.HostPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,22 +1,27 @@
 package dev.trivet.swarm.internal.drill;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.internal.services.Footprint;
 import dev.trivet.swarm.docker.internal.api.DockerImage;
 import dev.trivet.swarm.docker.internal.api.DockerVolume;
 import dev.trivet.swarm.docker.internal.api.MountSpec;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.docker.internal.api.Task;
+import dev.trivet.swarm.docker.internal.moves.Decision;
+import dev.trivet.swarm.docker.internal.moves.EvictionRule;
+import dev.trivet.swarm.docker.internal.moves.LocalData;
+import dev.trivet.swarm.docker.internal.moves.SwarmView;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.SwarmSession;
-import dev.trivet.swarm.internal.compose.HostPaths;
 import dev.trivet.swarm.internal.operations.SpareServices;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -60,8 +65,10 @@ public final class Drill {
       progress.change("undo an earlier drill, which was killed", pinOf(service)::release);
       service = find();
     }
-    List<SwarmNode> route = route(service);
-    check(service, route.getFirst());
+    DockerImage image = session.docker().findImage(service.image());
+    Footprint footprint = footprint(service, image);
+    List<SwarmNode> route = route(service, footprint);
+    check(service, route.getFirst(), image, footprint);
     confirm.accept(
         "Move %s along %s? It is away during each move."
             .formatted(
@@ -101,10 +108,14 @@ public final class Drill {
   }
 
   /** Begins and ends with the server that runs the service. */
-  private List<SwarmNode> route(Service service) {
+  private List<SwarmNode> route(Service service, Footprint footprint) {
     long replicas = service.spec().replicas();
     boolean hasSpares = replicas > 1 && SpareServices.hasSpares(session.manager(), service);
-    if (hasSpares) {
+    if (hasSpares && service.container().usesSlot()) {
+      throw refusal(
+          service,
+          "uses {{.Task.Slot}}, and a drill of its spares would renumber them; use 'trivet swarm maintenance'");
+    } else if (hasSpares) {
       progress.say("the spares of " + service.name() + " stop during the drill");
     } else if (replicas != 1) {
       throw refusal(
@@ -117,46 +128,54 @@ public final class Drill {
           "the update of " + service.name() + " has ended",
           () -> find().isUpdating() ? List.of("it goes on") : List.of());
     }
-    Set<String> running =
-        session.swarm().tasks(service).stream()
+    SwarmView view = SwarmView.read(session.swarm(), Map.of(service.id(), footprint));
+    Map<String, Task> running =
+        view.tasksOf(service).stream()
             .filter(Task::isRunning)
-            .map(Task::nodeId)
-            .collect(Collectors.toSet());
-    List<SwarmNode> servers = session.swarm().nodes();
+            .collect(Collectors.toMap(Task::nodeId, task -> task, (newer, _) -> newer));
     SwarmNode home =
-        servers.stream()
-            .filter(server -> server.isUsable() && running.contains(server.id()))
+        view.servers().stream()
+            .filter(server -> server.isUsable() && running.containsKey(server.id()))
             .findFirst()
             .orElseThrow(() -> refusal(service, "is not running on an active server"));
+    Task task = requireNonNull(running.get(home.id()));
     List<SwarmNode> route = new ArrayList<>(List.of(home));
-    for (SwarmNode server : servers) {
+    for (SwarmNode server : view.servers()) {
       if (!server.equals(home)) {
-        Optional<String> obstacle =
-            server.isUsable()
-                ? Constraints.against(service, server)
-                    .map(constraint -> "the constraint '" + constraint + "' excludes it")
-                : Optional.of("its state is " + server.state());
-        obstacle.ifPresentOrElse(
-            why -> progress.say("skip " + server.hostname() + ": " + why), () -> route.add(server));
+        EvictionRule.obstacleOn(view, service, task, server)
+            .ifPresentOrElse(
+                why -> progress.say("skip " + server.hostname() + ": " + why),
+                () -> route.add(server));
       }
     }
     if (route.size() == 1) {
       throw refusal(
           service, "has no other server to move to, so it would not survive " + home.hostname());
     }
+    if (!hasSpares) {
+      EvictionRule.decide(view, home.id(), _ -> false).stream()
+          .filter(decision -> decision.task().equals(task))
+          .filter(decision -> decision.action() == Decision.Action.LEAVE_TO_SWARM)
+          .forEach(
+              each -> progress.say("a real failover waits for swarm, because " + each.reason()));
+    }
     route.add(home);
     return route;
   }
 
-  private void check(Service service, SwarmNode home) {
-    DockerImage image = session.docker().findImage(service.image());
+  private void check(
+      Service service, SwarmNode home, @Nullable DockerImage image, Footprint footprint) {
     if (!request.allowsLocalData()) {
       if (image == null) {
         throw refusal(
             service,
             "has an image that this server lacks, so its anonymous volumes are unknown, and a move would delete them; pull the image here, or use --allow-local-data");
       }
-      List<String> local = localData(service, image);
+      List<String> local =
+          LocalData.of(service, footprint).stream()
+              .filter(mount -> !mount.isReadOnly())
+              .map(LocalData.Entry::target)
+              .toList();
       if (!local.isEmpty()) {
         throw refusal(
             service,
@@ -183,33 +202,19 @@ public final class Drill {
     return !test.isEmpty() && !test.getFirst().equals("NONE");
   }
 
-  /** The paths in the container whose data stays on its server. */
-  private List<String> localData(Service service, DockerImage image) {
-    List<String> local = new ArrayList<>();
-    Set<Path> mounted = new HashSet<>();
+  /** What this manager shows of the service's image and volumes. */
+  private Footprint footprint(Service service, @Nullable DockerImage image) {
+    Footprint.Builder footprint =
+        Footprint.newBuilder().addAllAnonymousTargets(image == null ? List.of() : image.volumes());
     for (MountSpec mount : service.container().mounts()) {
-      mounted.add(Path.of(mount.target()));
-      if (!mount.isReadOnly() && isLocal(mount)) {
-        local.add(mount.target());
+      if (mount.isVolume() && mount.driver().isEmpty() && mount.source().matches("[\\w.-]+")) {
+        DockerVolume volume = session.docker().findVolume(mount.source());
+        if (volume != null && !volume.driver().equals("local")) {
+          footprint.addPortableVolumes(mount.source());
+        }
       }
     }
-    image.volumes().stream().filter(path -> !mounted.contains(Path.of(path))).forEach(local::add);
-    return local;
-  }
-
-  private boolean isLocal(MountSpec mount) {
-    String source = mount.source();
-    if (!mount.isVolume()) {
-      return mount.isBind() && !HostPaths.isSystem(Path.of(source));
-    }
-    String driver = mount.driver();
-    if (driver.isEmpty() && source.matches("[\\w.-]+")) {
-      DockerVolume volume = session.docker().findVolume(source);
-      driver = volume == null ? "" : volume.driver();
-    }
-    return source.isEmpty()
-        || (driver.matches("|local")
-            && !mount.driverOptions().getOrDefault("type", "").matches("tmpfs|nfs4?|cifs|ceph"));
+    return footprint.build();
   }
 
   private Move move(Service service, Pin pin, SwarmNode from, SwarmNode to) {

@@ -76,6 +76,26 @@ final class DrillTest {
   }
 
   @Test
+  void theDrillSaysWhenAnEvictionWouldNotMoveTheService() {
+    original.child("Labels").put("dev.trivet.failover", "false");
+
+    assertThat(drill("", printed::add)).hasSize(3);
+
+    assertThat(printed)
+        .anyMatch(line -> line.contains("waits for swarm, because it has the label"));
+  }
+
+  @Test
+  void aServiceThatFitsNowhereElseIsNotMoved() {
+    original.child("TaskTemplate", "Resources", "Reservations").put("MemoryBytes", 1 << 30);
+
+    assertThatThrownBy(() -> drill("", printed::add)).hasMessageContaining("no other server");
+
+    assertThat(printed).anyMatch(line -> line.contains("skip n2: too little of its memory"));
+    assertThat(specs).hasSize(1);
+  }
+
+  @Test
   void nothingChangesWithoutConsent() {
     assertThatThrownBy(
             () ->
@@ -191,7 +211,7 @@ final class DrillTest {
             ? "{State: rejected, Err: 'No such image'}"
             : "{State: running}";
     return Json.parse(
-        "{ID: t%d, NodeID: %s, DesiredState: running, CreatedAt: '2026-01-01T00:00:00Z', Status: %s}"
+        "{ID: t%d, ServiceID: web, Slot: 1, NodeID: %s, DesiredState: running, CreatedAt: '2026-01-01T00:00:00Z', Status: %s}"
             .formatted(hosts.size(), hosts.getLast(), status));
   }
 

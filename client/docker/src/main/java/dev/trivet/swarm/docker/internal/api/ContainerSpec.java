@@ -67,6 +67,26 @@ public record ContainerSpec(
         spec.document());
   }
 
+  /**
+   * The image, as Docker lists a tag or an id. It is empty if it has a digest, which swarm adds to
+   * the name of an image that it has found in a registry.
+   */
+  public String localImage() {
+    if (image.contains("@")) {
+      return "";
+    }
+    String name = image.replaceFirst("^(index\\.)?docker\\.io/", "").replaceFirst("^library/", "");
+    if (name.matches("[0-9a-f]{64}")) {
+      return "sha256:" + name;
+    }
+    return name.lastIndexOf(':') > name.lastIndexOf('/') ? name : name + ":latest";
+  }
+
+  /** Whether a template gives each replica other settings, such as a volume of its own. */
+  public boolean usesSlot() {
+    return document.copy().toString().contains(".Task.Slot");
+  }
+
   /** Empty if the variable is not set. */
   public String variable(String name) {
     return environment.stream()

@@ -50,4 +50,9 @@ public record DockerVolume(
   public static boolean isAnonymous(String name) {
     return ANONYMOUS.matcher(name).matches();
   }
+
+  /** Whether the options of a local volume mount something other than a disk of the server. */
+  public static boolean isOffDisk(Map<String, String> options) {
+    return options.getOrDefault("type", "").matches("nfs4?|cifs|smb3|ceph|glusterfs|tmpfs");
+  }
 }

@@ -7,10 +7,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * A swarm service. {@link SwarmApi#update} changes one.
  *
+ * @param previousSpec to which a rollback returns; null if there is none
  * @param update null if the service was never updated
  */
 public record Service(
-    String id, Instant createdAt, Instant updatedAt, ServiceSpec spec, @Nullable Update update) {
+    String id,
+    Instant createdAt,
+    Instant updatedAt,
+    ServiceSpec spec,
+    @Nullable ServiceSpec previousSpec,
+    @Nullable Update update) {
   /** The label in which {@code docker stack deploy} keeps the image's name as it was given. */
   public static final String IMAGE_LABEL = "com.docker.stack.image";
 
@@ -34,6 +40,7 @@ public record Service(
         service.time("CreatedAt"),
         service.time("UpdatedAt"),
         ServiceSpec.parse(service.object("Spec")),
+        service.has("PreviousSpec") ? ServiceSpec.parse(service.object("PreviousSpec")) : null,
         service.has("UpdateStatus") ? Update.parse(service.object("UpdateStatus")) : null);
   }
 
@@ -67,6 +74,11 @@ public record Service(
   /** Whether an update or a rollback is replacing its tasks. */
   public boolean isUpdating() {
     return update != null && update.state().matches("updating|rollback_started");
+  }
+
+  /** Whether an update or a rollback has stopped after a failure. */
+  public boolean isUpdatePaused() {
+    return update != null && update.state().matches("paused|rollback_paused");
   }
 
   /** Whether the task was made from the service's present container settings. */

@@ -54,11 +54,17 @@ public record ServiceSpec(
    *
    * @param target in the container
    * @param published on the server; zero if Docker chooses it
+   * @param protocol such as tcp
+   * @param isInHostMode whether only the servers of the tasks publish it
    */
-  public record Port(int target, int published) {
+  public record Port(int target, int published, String protocol, boolean isInHostMode) {
     static Port parse(Fields port) {
+      String protocol = port.textOrEmpty("Protocol");
       return new Port(
-          (int) port.numberOrZero("TargetPort"), (int) port.numberOrZero("PublishedPort"));
+          (int) port.numberOrZero("TargetPort"),
+          (int) port.numberOrZero("PublishedPort"),
+          protocol.isEmpty() ? "tcp" : protocol,
+          port.textOrEmpty("PublishMode").equals("host"));
     }
   }
 
@@ -104,15 +110,6 @@ public record ServiceSpec(
 
   public boolean isJob() {
     return mode == Mode.JOB;
-  }
-
-  /**
-   * Whether it publishes a fixed port on the server of each task, which so has room for only one.
-   */
-  public boolean needsPortOfServer() {
-    return document.copy().list("EndpointSpec", "Ports").stream()
-        .anyMatch(
-            port -> port.text("PublishMode").equals("host") && port.number("PublishedPort") != 0);
   }
 
   /** How long an update or a rollback may go on after its last task has started. */

@@ -154,6 +154,14 @@ public final class SwarmApi {
     return ids("secret", "/secrets");
   }
 
+  /** The names of the secrets whose content differs from service to service. */
+  public List<String> templatedSecrets() {
+    return manager.list("/secrets", DockerApi.ALL, item -> Fields.of("secret", item)).stream()
+        .filter(secret -> !secret.textOrEmpty("Spec", "Templating", "Name").isEmpty())
+        .map(secret -> secret.text("Spec", "Name"))
+        .toList();
+  }
+
   private Map<String, String> ids(String kind, String path) {
     Map<String, String> ids = new TreeMap<>();
     manager.forEach(

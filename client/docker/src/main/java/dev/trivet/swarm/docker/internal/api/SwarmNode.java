@@ -3,7 +3,6 @@ package dev.trivet.swarm.docker.internal.api;
 import dev.trivet.swarm.docker.Json;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /**
  * A server, as the swarm describes it.
@@ -15,6 +14,8 @@ import java.util.function.Function;
  * @param statusAddress from which it reports; empty until it has
  * @param managerAddress as HOST:PORT; empty unless it is a member of the managers' Raft group
  * @param platform its components are empty or zero until the server has reported
+ * @param nanoCpus in billionths of a core
+ * @param plugins as TYPE/NAME, such as Volume/local
  */
 public record SwarmNode(
     String id,
@@ -28,7 +29,8 @@ public record SwarmNode(
     Map<String, String> labels,
     Map<String, String> engineLabels,
     Platform platform,
-    List<String> volumeDrivers) {
+    long nanoCpus,
+    List<String> plugins) {
   public static SwarmNode parse(Json json) {
     Fields node = Fields.of("node", json);
     Fields description = node.objectOrEmpty("Description");
@@ -48,10 +50,11 @@ public record SwarmNode(
             description.textOrEmpty("Platform", "OS"),
             description.textOrEmpty("Platform", "Architecture"),
             description.numberOrZero("Resources", "MemoryBytes")),
-        description.list(Function.identity(), "Engine", "Plugins").stream()
-            .filter(plugin -> plugin.textOrEmpty("Type").equals("Volume"))
-            .map(plugin -> plugin.textOrEmpty("Name"))
-            .toList());
+        description.numberOrZero("Resources", "NanoCPUs"),
+        description.list(
+            plugin -> plugin.textOrEmpty("Type") + "/" + plugin.textOrEmpty("Name"),
+            "Engine",
+            "Plugins"));
   }
 
   /** A manager's status may say 0.0.0.0 or 127.0.0.1, so its advertised address comes first. */
@@ -84,6 +87,10 @@ public record SwarmNode(
   }
 
   public boolean hasVolumeDriver(String name) {
-    return volumeDrivers.contains(name);
+    return hasPlugin("Volume", name);
+  }
+
+  public boolean hasPlugin(String type, String name) {
+    return plugins.contains(type + "/" + name);
   }
 }

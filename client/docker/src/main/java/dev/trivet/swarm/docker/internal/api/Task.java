@@ -10,6 +10,7 @@ import java.util.stream.Stream;
  * One attempt to run a service's container.
  *
  * @param serviceId empty for a network attachment
+ * @param slot the number of its replica; zero unless its service has replicas
  * @param nodeId empty until the swarm has chosen a server
  * @param state as its server last reported it
  * @param error empty if there is none
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 public record Task(
     String id,
     String serviceId,
+    long slot,
     String nodeId,
     Instant createdAt,
     State desiredState,
@@ -26,6 +28,7 @@ public record Task(
     String error,
     String containerId,
     List<String> addresses,
+    List<String> networkDrivers,
     TaskSpec spec) {
   /** The states of a task, in the order in which it can reach them. */
   public enum State {
@@ -66,6 +69,7 @@ public record Task(
     return new Task(
         task.text("ID"),
         task.textOrEmpty("ServiceID"),
+        task.numberOrZero("Slot"),
         task.textOrEmpty("NodeID"),
         task.time("CreatedAt"),
         State.parse(task.text("DesiredState")),
@@ -75,6 +79,9 @@ public record Task(
         task.list(attachment -> attachment.texts("Addresses"), "NetworksAttachments").stream()
             .flatMap(List::stream)
             .toList(),
+        task.list(
+            attachment -> attachment.textOrEmpty("Network", "DriverState", "Name"),
+            "NetworksAttachments"),
         TaskSpec.parse(task.object("Spec")));
   }
 

@@ -20,6 +20,7 @@ public record TaskSpec(
     String restartCondition,
     long maxRestartAttempts,
     long memoryLimitBytes,
+    Needs needs,
     long forceUpdate,
     Document document) {
   private static final String ANY = "any";
@@ -35,6 +36,7 @@ public record TaskSpec(
         condition.isEmpty() ? ANY : condition,
         spec.numberOrZero("RestartPolicy", "MaxAttempts"),
         spec.numberOrZero("Resources", "Limits", "MemoryBytes"),
+        Needs.parse(spec),
         spec.numberOrZero("ForceUpdate"),
         spec.document());
   }

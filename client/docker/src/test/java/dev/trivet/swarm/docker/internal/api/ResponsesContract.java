@@ -156,7 +156,11 @@ abstract class ResponsesContract {
                 Map.of(),
                 engineLabels,
                 platform,
-                List.of("local", "stand-in:latest")));
+                manager.nanoCpus(),
+                manager.plugins()));
+    assertThat(manager.nanoCpus()).isPositive();
+    assertThat(manager.plugins())
+        .contains("Volume/local", "Volume/stand-in:latest", "Network/overlay", "Log/json-file");
     assertThat(worker)
         .isEqualTo(
             new SwarmNode(
@@ -171,7 +175,9 @@ abstract class ResponsesContract {
                 Map.of("disk", "fast"),
                 engineLabels,
                 platform,
-                List.of("local")));
+                manager.nanoCpus(),
+                worker.plugins()));
+    assertThat(worker.plugins()).contains("Volume/local").doesNotContain("Volume/stand-in:latest");
   }
 
   @Test
@@ -207,10 +213,11 @@ abstract class ResponsesContract {
                     "on-failure",
                     4,
                     64L << 20,
+                    new Needs(0, 0, false, List.of(), ""),
                     1,
                     web.spec().task().document()),
                 List.of(swarm.network("back").id()),
-                List.of(new ServiceSpec.Port(80, 8080)),
+                List.of(new ServiceSpec.Port(80, 8080, "tcp", true)),
                 true,
                 false,
                 web.spec().document()));
@@ -262,6 +269,7 @@ abstract class ResponsesContract {
                 "any",
                 0,
                 0,
+                new Needs(0, 0, false, List.of(), ""),
                 0,
                 global.spec().task().document()));
     assertThat(swarm.services())
@@ -272,6 +280,24 @@ abstract class ResponsesContract {
             tuple("global", ServiceSpec.Mode.GLOBAL, true),
             tuple("replicatedjob", ServiceSpec.Mode.JOB, true),
             tuple("globaljob", ServiceSpec.Mode.JOB, true));
+  }
+
+  @Test
+  void aServiceHasItsNeedsAndItsPreviousSpec() {
+    assertThat(swarm.service("globaljob").spec().task().needs())
+        .isEqualTo(
+            new Needs(
+                500_000_000,
+                32 << 20,
+                true,
+                List.of(new Needs.ImagePlatform("linux", "arm64")),
+                "local"));
+    assertThat(requireNonNull(swarm.service("web").previousSpec()).task().forceUpdate()).isZero();
+  }
+
+  @Test
+  void aTemplatedSecretIsToldApart() {
+    assertThat(swarm.templatedSecrets()).containsExactly("templated-1");
   }
 
   @Test
@@ -286,7 +312,8 @@ abstract class ResponsesContract {
     assertThat(waiting.describe()).startsWith("pending (no suitable node");
     assertThat(waiting.spec().hasSettingsOf(web.spec().task())).isTrue();
     assertThat(old.spec().hasSettingsOf(web.spec().task())).isFalse();
-    assertThat(web.spec().needsPortOfServer()).isTrue();
+    assertThat(tasks).map(Task::slot).containsOnly(1L);
+    assertThat(old.networkDrivers()).containsExactly("overlay");
     assertThat(waiting.nodeId()).isEmpty();
     assertThat(waiting.containerId()).isEmpty();
     assertThat(old.describe()).isEqualTo("starting");

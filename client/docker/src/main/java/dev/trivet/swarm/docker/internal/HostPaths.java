@@ -1,4 +1,4 @@
-package dev.trivet.swarm.internal.compose;
+package dev.trivet.swarm.docker.internal;
 
 import java.nio.file.Path;
 import java.util.Set;
@@ -20,6 +20,11 @@ public final class HostPaths {
       """;
 
   private HostPaths() {}
+
+  /** Whether this is one of the system's directories below which applications keep data too. */
+  public static boolean mayHoldData(Path path) {
+    return EXACT.contains(path.normalize().toString());
+  }
 
   /** Whether a container that mounts this path wants that of whichever server it runs on. */
   public static boolean isSystem(Path path) {
