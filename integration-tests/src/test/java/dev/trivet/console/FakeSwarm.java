@@ -9,6 +9,7 @@ import dev.trivet.proto.internal.services.ServicesGrpc;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.LocalImages;
 import dev.trivet.swarm.docker.internal.ServerSurvey;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.PartialResponses;
@@ -124,7 +125,7 @@ final class FakeSwarm implements AutoCloseable {
 
   ServerReport survey(int server) {
     try (Daemon daemon = new Daemon(new DaemonAddress.Unix(socket))) {
-      return requireNonNull(ServerSurvey.of(new DockerApi(daemon, "/" + server)))
+      return requireNonNull(ServerSurvey.of(new DockerApi(daemon, "/" + server), new LocalImages()))
           .setAgentStartedMillis(AGENTS_STARTED.toEpochMilli())
           .build();
     }

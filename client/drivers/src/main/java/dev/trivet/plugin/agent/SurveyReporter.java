@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.internal.DriverRole;
 import dev.trivet.proto.internal.services.ServerReport;
+import dev.trivet.swarm.docker.internal.LocalImages;
 import dev.trivet.swarm.docker.internal.ServerSurvey;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -38,6 +39,7 @@ final class SurveyReporter {
   private final Consumer<ServerReport> cluster;
   private final InstantSource clock;
   private final Instant started;
+  private final LocalImages images = new LocalImages();
 
   /** Null outside a swarm, and if the last survey failed. */
   private @Nullable ServerReport survey;
@@ -109,7 +111,9 @@ final class SurveyReporter {
 
   private ServerReport.@Nullable Builder askDocker() {
     try {
-      return engine.read(docker -> Optional.ofNullable(ServerSurvey.of(docker))).orElse(null);
+      return engine
+          .read(docker -> Optional.ofNullable(ServerSurvey.of(docker, images)))
+          .orElse(null);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }

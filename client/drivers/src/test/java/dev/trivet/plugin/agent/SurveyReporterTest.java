@@ -32,6 +32,7 @@ final class SurveyReporterTest {
     engine.tells("/info", "{Swarm: {NodeID: worker}}");
     engine.tells(VOLUMES, "{Volumes: null}");
     engine.tells("/images/json", "null");
+    engine.tellsOfEvents(false);
     engine.tells("/containers/json", "[]");
     reporter =
         new SurveyReporter(
@@ -67,6 +68,22 @@ final class SurveyReporterTest {
     awaited = List.of("db");
     assertThat(reportsAfter(0)).isEqualTo(4);
     assertThat(reports.getLast().getAwaitedVolumesList()).containsExactly("db");
+  }
+
+  @Test
+  void theImagesAreListedOnlyAfterAnEventOrAQuarterOfAnHour() {
+    assertThat(reportsAfter(0)).isEqualTo(1);
+    engine.tells("/images/json", "[{Id: first}]");
+    assertThat(reportsAfter(15)).isEqualTo(1);
+
+    engine.tellsOfEvents(true);
+    assertThat(reportsAfter(15)).isEqualTo(2);
+
+    engine.tellsOfEvents(false);
+    engine.tells("/images/json", "[{Id: first}, {Id: second}]");
+    engine.tells("/info", "{Swarm: {NodeID: worker}, SystemTime: '2020-01-01T00:16:00Z'}");
+    assertThat(reportsAfter(15)).isEqualTo(3);
+    assertThat(reports.getLast().getImagesCount()).isEqualTo(2);
   }
 
   @Test

@@ -41,6 +41,10 @@ final class TestEngine implements AutoCloseable {
     told.put(path, PartialResponses.complete(path, Json.parse(json)).toString());
   }
 
+  void tellsOfEvents(boolean hasAny) {
+    told.put("/events", hasAny ? "{}\n{}\n" : "");
+  }
+
   void delayResponse(String path, Duration delay) {
     delays.put(path, delay);
   }
@@ -81,6 +85,8 @@ final class TestEngine implements AutoCloseable {
       // Like a daemon that no longer supports Docker 20.10's version.
       path = path.startsWith("/v1.44/") ? path.substring("/v1.44".length()) : "unversioned";
     }
+    // Its query has the time.
+    path = path.startsWith("/events?") ? "/events" : path;
     boolean isQuestion = request.getFirst().equals("GET");
     if (!isQuestion) {
       asked.add(request.getFirst() + " " + path + " " + body);

@@ -1,7 +1,6 @@
 package dev.trivet.swarm.docker.internal;
 
 import com.google.protobuf.MessageLite;
-import dev.trivet.proto.internal.services.LocalImage;
 import dev.trivet.proto.internal.services.LocalVolume;
 import dev.trivet.proto.internal.services.Mount;
 import dev.trivet.proto.internal.services.ServerReport;
@@ -35,7 +34,7 @@ public final class ServerSurvey {
   }
 
   /** Null unless the server is part of a swarm. A manager's report has the swarm too. */
-  public static ServerReport.@Nullable Builder of(DockerApi daemon) {
+  public static ServerReport.@Nullable Builder of(DockerApi daemon, LocalImages images) {
     DockerInfo info = daemon.info();
     if (info.swarm().nodeId().isEmpty()) {
       return null;
@@ -46,8 +45,7 @@ public final class ServerSurvey {
       survey.report.setSwarm(SwarmSurvey.of(daemon));
     }
     survey.addVolumes();
-    // The containerd image store gives a digest to local builds too.
-    survey.addImages(!info.hasContainerdImageStore());
+    survey.report.addAllImages(survey.limited(images.read(daemon, info)));
     survey.addMounts();
     return survey.report;
   }
@@ -63,26 +61,6 @@ public final class ServerSurvey {
       }
     }
     report.addAllVolumes(limited(volumes));
-  }
-
-  private void addImages(boolean doDigestsProveAPull) {
-    Map<String, LocalImage> images = new TreeMap<>();
-    daemon.forEachImage(
-        image -> {
-          List<String> tags = image.tags().stream().sorted().toList();
-          boolean hasDigest = !image.digests().isEmpty();
-          // Each update of a pulled image leaves one without a tag.
-          if (!tags.isEmpty() || !hasDigest || !doDigestsProveAPull) {
-            images.put(
-                image.id(),
-                LocalImage.newBuilder()
-                    .addNames(image.id())
-                    .addAllNames(tags)
-                    .setIsPulled(hasDigest && doDigestsProveAPull)
-                    .build());
-          }
-        });
-    report.addAllImages(limited(images));
   }
 
   private void addMounts() {

@@ -3,8 +3,10 @@ package dev.trivet.swarm.docker.internal.api;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -112,6 +114,21 @@ public final class DockerApi {
   /** Holds only one at a time. */
   public void forEachImage(Consumer<DockerImage.Summary> visitor) {
     forEach("/images/json", ALL, item -> visitor.accept(DockerImage.Summary.parse(item)));
+  }
+
+  /**
+   * Whether Docker remembers a change of an image between two times of its clock. The second must
+   * have passed.
+   */
+  public boolean hasImageEvents(Instant since, Instant until) {
+    return daemon.isLongerThan(
+        "%s/events?since=%s&until=%s&%s"
+            .formatted(prefix, timestamp(since), timestamp(until), Daemon.filter("type", "image")),
+        0);
+  }
+
+  private static String timestamp(Instant time) {
+    return String.format(Locale.ROOT, "%d.%09d", time.getEpochSecond(), time.getNano());
   }
 
   public DockerImage image(String name) {
