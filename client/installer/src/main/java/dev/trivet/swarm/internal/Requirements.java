@@ -70,6 +70,14 @@ final class Requirements {
           "remaps user ids, which keeps the driver's agent from Docker's socket; remove 'userns-remap'"
               + remedy);
     }
+    if (info.securityOptions().contains("name=selinux")) {
+      problems.add(
+          "labels containers for SELinux, which keeps the driver's agent from Docker's socket; start Docker without 'selinux-enabled'");
+    }
+    if (info.securityOptions().contains("name=rootless")) {
+      problems.add(
+          "runs rootless Docker, which can neither mount volumes nor create overlay networks; run Docker as root");
+    }
     return problems;
   }
 

@@ -91,6 +91,8 @@ final class RequirementsTest {
         "{LiveRestoreEnabled: true} | live-restore",
         "{FirewallBackend: {Driver: 'nftables+firewalld'}} | firewall-backend",
         "{DockerRootDir: '/var/snap/docker/common/var-lib-docker'} | snap",
+        "{SecurityOptions: ['name=selinux']} | selinux-enabled",
+        "{SecurityOptions: ['name=rootless']} | rootless",
         "{SecurityOptions: ['name=apparmor', 'name=userns']} | userns-remap"
       })
   void anUnsuitableSettingIsNamed(String info, String setting) {

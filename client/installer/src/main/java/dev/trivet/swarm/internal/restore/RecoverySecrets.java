@@ -79,6 +79,15 @@ public final class RecoverySecrets {
           SwarmDefinitions.secretsOf(
               SwarmDefinitions.read(session.manager(), _ -> {}).getServicesList()));
       Secrets.KINDS.forEach(kind -> Secrets.of(kind, names).forEach(names::remove));
+      for (String name : session.swarm().templatedSecrets()) {
+        if (names.remove(name)) {
+          session
+              .progress()
+              .say(
+                  "warning: the recovery file lacks the swarm secret %s, because Docker does not reveal its template"
+                      .formatted(name));
+        }
+      }
       return new TreeMap<>(read(names));
     } catch (TrivetException e) {
       session
