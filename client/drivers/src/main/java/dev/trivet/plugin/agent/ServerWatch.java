@@ -126,7 +126,8 @@ public final class ServerWatch implements AutoCloseable {
                 () -> workloads.report() ? CHECK_INTERVAL : INTERVAL_AFTER_FAILURE),
             repeat(
                 "survey-reporter",
-                () -> surveys.report() ? SurveyReporter.INTERVAL : INTERVAL_AFTER_FAILURE)));
+                () -> surveys.report() ? SurveyReporter.INTERVAL : INTERVAL_AFTER_FAILURE),
+            repeat("rollbacks", new Rollbacks(plugin.lostServers())::completeAll)));
   }
 
   private static Thread repeat(String task, Round round) {

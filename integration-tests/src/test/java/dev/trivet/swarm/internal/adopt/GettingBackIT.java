@@ -164,16 +164,22 @@ final class GettingBackIT {
             volumes: ["data:/data"]
             configs: [site]
             secrets: [c-password]
-            networks: [default, back]
+            networks: [default, back, near]
             deploy: {endpoint_mode: dnsrr}
         volumes: {data: {driver: trivet}}
-        networks: {back: {internal: true, ipam: {config: [{subnet: 10.99.1.0/24}]}}}
+        networks:
+          back: {internal: true, ipam: {config: [{subnet: 10.99.1.0/24}]}}
+          near: {ipam: {config: [{subnet: 10.67.0.0/24}]}}
         configs: {site: {file: c.conf}}
         secrets: {c-password: {external: true}}
         END
         docker stack deploy --resolve-image never -c c.yml c
         docker service create -d --no-resolve-image --name c-host --network host --stop-signal KILL $BOX sleep 1d
-        await c_app
+        docker service create -d --no-resolve-image --name c-gap --replicas 2 --restart-delay 1h --stop-signal KILL -e 'N={{.Task.Slot}}' $BOX sleep 1d
+        await c_app c-gap.1 c-gap.2
+        docker kill $(docker ps -qf name=c-gap.1)
+        until docker service ps c-gap | grep -q Failed; do sleep 0.2; done
+        docker service scale -d c-gap=1
         inside c_app 'echo first >/data/table; busybox sync /data/table'
         trivet webhook set ops http://127.0.0.1:9/hidden-path --delay 1h
         """);
@@ -186,7 +192,7 @@ final class GettingBackIT {
         .contains("warning: the backup lacks the stacks");
     shell(
         """
-        docker stack rm c; docker service rm c-host; docker secret rm c-password
+        docker stack rm c; docker service rm c-host c-gap; docker secret rm c-password
         trivet webhook rm ops
         until trivet volume rm c_data; do sleep 0.5; done
         while docker network ls | grep -q ' c_'; do sleep 0.5; done
@@ -205,6 +211,7 @@ final class GettingBackIT {
                 trivet swarm redeploy c c-host --repo c --yes
                 """))
         .contains("c_back, with another subnet", "create the network c_default\n");
+    var _ = shell("await c_app; inside c_app 'busybox nc -w 10 10.67.0.1 2377 </dev/null'");
     assertThat(
             shell(
                 "await c_app c-host; inside c_app 'cat /data/table /site /run/secrets/*; echo $TOKEN'"))
@@ -212,14 +219,16 @@ final class GettingBackIT {
     assertThat(shell("docker stack services c; docker network inspect -f {{.Internal}} c_back"))
         .contains("c_app")
         .endsWith("true");
-    assertThat(shell("trivet swarm redeploy c --repo c --yes")).contains("c_app exists");
+    assertThat(
+            shell("trivet swarm redeploy c c-gap --repo c --yes; docker service ls -f name=c-gap"))
+        .contains("c_app exists", "its replicas had the numbers [2]", " 0/0 ");
 
     assertThat(shell("trivet backup definitions --repo c -o json")).doesNotContain("hidden-path");
     assertThat(
             shell(
                 "trivet backup definitions --repo c --restore-webhooks; trivet webhook ls -o json"))
         .contains("set webhook ops", "http://127.0.0.1:9", "3600000");
-    shell("docker stack rm c; docker service rm c-host");
+    shell("docker stack rm c; docker service rm c-host c-gap");
   }
 
   @Test

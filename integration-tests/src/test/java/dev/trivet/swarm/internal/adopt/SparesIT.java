@@ -200,6 +200,11 @@ final class SparesIT {
                 sleep 10; settle 2; starts
                 """))
         .isEqualTo("updating\n1 2");
+    assertThat(
+            shell(
+                "docker service inspect -f '{{index .PreviousSpec.Labels \"dev.trivet.rollback-to\"}}' s_db"))
+        .as("where a rollback leads")
+        .contains("echo 1 ");
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.plugin.internal.failover.SwarmControl;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.Task;
+import dev.trivet.swarm.docker.internal.moves.Replacement;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +24,10 @@ final class ForgottenTasks {
 
   private ForgottenTasks() {}
 
-  /** Removes them. Their replacements are newer than the service, so they stay. */
+  /**
+   * Removes those that swarm would replace with the same volumes. Their replacements are newer than
+   * the service, so they stay.
+   */
   static void replace(ServiceView view) {
     Service service = view.service();
     // An update would wait for a removed task for ever.
@@ -34,6 +38,7 @@ final class ForgottenTasks {
         view.tasks().stream()
             .filter(task -> task.isWanted() && task.nodeId().isEmpty() && !view.isOutdated(task))
             .filter(task -> task.createdAt().isBefore(service.updatedAt()))
+            .filter(task -> Replacement.keepsVolumes(service, view.tasks(), task))
             .toList();
     if (forgotten.isEmpty()) {
       return;

@@ -4,6 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
+import dev.trivet.swarm.docker.internal.RollbackTarget;
 import dev.trivet.swarm.docker.internal.api.ContainerSummary;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.DockerInfo;
@@ -75,18 +76,14 @@ public final class LocalDocker {
     return read(docker -> docker.swarm().services());
   }
 
-  /** Sets a label, unless the service has changed since it was read. */
-  void label(Service service, String name, String value) {
+  /** Changes the service and changes it back, unless it has changed since it was read. */
+  void touch(Service service) {
     try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      new DockerApi(daemon)
-          .swarm()
-          .update(
-              service.id(),
-              editor -> {
-                if (editor.spec().document().equals(service.spec().document())) {
-                  editor.setLabel(name, value);
-                }
-              });
+      RollbackTarget.leave(
+          new DockerApi(daemon).swarm(),
+          service.id(),
+          RollbackTarget.of(service),
+          current -> current.spec().document().equals(service.spec().document()));
     }
   }
 

@@ -5,7 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.Task;
 import java.util.List;
-import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,7 +14,6 @@ import org.slf4j.LoggerFactory;
  */
 final class StuckUpdates {
   private static final Logger LOG = LoggerFactory.getLogger(StuckUpdates.class);
-  private static final String LABEL = "dev.trivet.update-ended";
 
   private StuckUpdates() {}
 
@@ -27,7 +25,7 @@ final class StuckUpdates {
 
   /** Swarm abandons an update for any change of the service, and a label replaces no task. */
   static void end(LocalDocker docker, Service service) {
-    docker.label(service, LABEL, UUID.randomUUID().toString());
+    docker.touch(service);
     LOG.info(
         getMarker("StuckUpdates.ended"),
         "ended the update of service {}, which runs, because swarm was waiting for a spare",

@@ -5,6 +5,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.RollbackTarget;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.docker.internal.api.ServiceSpec;
@@ -12,6 +13,7 @@ import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The constraint with which a drill moves a service. The update that adds it also stores in a label
@@ -40,18 +42,31 @@ public final class Pin {
       throw ErrorCode.OUTCOME_UNKNOWN.exception("the drill was interrupted");
     }
     try (Daemon daemon = new Daemon(manager)) {
-      new SwarmApi(daemon).update(service, current -> pin(current, nodeId));
+      SwarmApi swarm = new SwarmApi(daemon);
+      String rollbackTarget = rollbackTargetOf(swarm.service(service));
+      swarm.update(service, current -> pin(current, nodeId, rollbackTarget));
     }
   }
 
-  private static void pin(ServiceEditor service, String nodeId) {
-    undo(service);
+  private static String rollbackTargetOf(Service service) {
+    return noteOf(service.spec())
+        .map(note -> note.text("rollback_to"))
+        .orElseGet(() -> RollbackTarget.of(service));
+  }
+
+  private static Optional<Json> noteOf(ServiceSpec spec) {
+    return Optional.of(spec.label(LABEL)).filter(text -> text.startsWith("{")).map(Json::parse);
+  }
+
+  private static void pin(ServiceEditor service, String nodeId, String rollbackTarget) {
+    removeFrom(service);
     ServiceSpec spec = service.spec();
     String constraint = "node.id==" + nodeId;
     Json note =
         Json.object()
             .put("constraint", constraint)
             .put("had_placement", service.json().has("TaskTemplate", "Placement"))
+            .put("rollback_to", rollbackTarget)
             .put("replicas", spec.replicas())
             .put("update_config", service.json().at("UpdateConfig"));
     // Any other replicas are spares, which have no place on one server.
@@ -67,32 +82,31 @@ public final class Pin {
             Map.of("Parallelism", 1, "Order", "stop-first", "FailureAction", "continue"));
   }
 
-  /**
-   * Gives the service its settings back, which does not restart a running task. It takes two
-   * updates, so that {@code docker service rollback} does not bring the constraint back.
-   */
+  /** Gives the service its settings back, which does not restart a running task. */
   public synchronized void release() {
     isReleased = true;
     try (Daemon daemon = new Daemon(manager)) {
       SwarmApi swarm = new SwarmApi(daemon);
-      swarm.update(service, Pin::undo);
-      swarm.update(service, current -> current.removeLabel(LABEL));
+      RollbackTarget.leave(
+          swarm,
+          service,
+          rollbackTargetOf(swarm.service(service)),
+          current -> {
+            boolean isPinned = current.spec().hasLabel(LABEL);
+            removeFrom(current);
+            return isPinned;
+          });
     }
   }
 
   /** Makes a copy of a service's spec what it was before any drill. */
   public static void removeFrom(ServiceEditor service) {
-    undo(service);
+    noteOf(service.spec()).ifPresent(note -> undo(service, note));
     service.removeLabel(LABEL);
   }
 
-  private static void undo(ServiceEditor service) {
+  private static void undo(ServiceEditor service, Json note) {
     ServiceSpec pinned = service.spec();
-    if (!pinned.label(LABEL).startsWith("{")) {
-      return;
-    }
-    Json note = Json.parse(pinned.label(LABEL));
-    service.setLabel(LABEL, "released");
     List<String> constraints = new ArrayList<>(pinned.task().constraints());
     constraints.remove(note.text("constraint"));
     service.setConstraints(constraints);

@@ -7,21 +7,23 @@ import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.Subnets;
 import dev.trivet.swarm.docker.internal.api.ContainerSpec;
 import dev.trivet.swarm.docker.internal.api.DockerNetwork;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.docker.internal.api.ServiceSpec;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
+import dev.trivet.swarm.docker.internal.api.SwarmNode;
 import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.adopt.Jobs;
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The steps of {@code trivet swarm redeploy}. It creates what the swarm lacks and changes nothing
@@ -111,7 +113,13 @@ public final class Redeployment {
   private void createNetworks(List<ServiceSpec> services) {
     Set<String> wanted = new TreeSet<>();
     services.forEach(service -> wanted.addAll(service.networks()));
-    List<String> taken = new ArrayList<>();
+    // A service could not reach a server whose address lies in one of its networks.
+    List<String> taken =
+        swarm.nodes().stream()
+            .flatMap((SwarmNode server) -> Stream.of(server.address(), server.statusAddress()))
+            .map(address -> address.replaceAll("[\\[\\]]", ""))
+            .filter(InetAddresses::isInetAddress)
+            .collect(Collectors.toCollection(ArrayList::new));
     for (DockerNetwork network : swarm.networks()) {
       wanted.remove(network.name());
       taken.addAll(network.spec().subnets());
@@ -123,7 +131,7 @@ public final class Redeployment {
         continue;
       }
       List<String> subnets = DockerNetwork.Spec.parse(spec).subnets();
-      if (subnets.stream().anyMatch(a -> taken.stream().anyMatch(b -> overlap(a, b)))) {
+      if (subnets.stream().anyMatch(a -> taken.stream().anyMatch(b -> Subnets.overlap(a, b)))) {
         spec.at("IPAM").remove("Config");
         moved.add(spec);
       } else {
@@ -137,16 +145,6 @@ public final class Redeployment {
     progress.change(
         "create the network " + DockerNetwork.Spec.parse(spec).name() + remark,
         () -> manager.post("/networks/create", spec));
-  }
-
-  static boolean overlap(String first, String second) {
-    String[] a = first.split("/", 2);
-    String[] b = second.split("/", 2);
-    byte[] x = InetAddresses.forString(a[0]).getAddress();
-    byte[] y = InetAddresses.forString(b[0]).getAddress();
-    int hostBits = x.length * Byte.SIZE - Math.min(Integer.parseInt(a[1]), Integer.parseInt(b[1]));
-    return x.length == y.length
-        && new BigInteger(1, x).xor(new BigInteger(1, y)).bitLength() <= hostBits;
   }
 
   private void createConfigs(List<ServiceSpec> services) {
@@ -166,7 +164,18 @@ public final class Redeployment {
   private void create(ServiceSpec service) {
     ServiceEditor request = service.edit();
     request.resolveFiles(swarm.secrets(), swarm.configIds());
-    if (service.hasLabel(Jobs.LABEL) && !service.isGlobal() && service.replicas() > 0) {
+    request.moveNetworksToTask();
+    List<Long> slots =
+        saved.getServicesList().stream()
+            .filter(each -> each.getService().getName().equals(service.name()))
+            .flatMap(each -> each.getSlotsList().stream())
+            .toList();
+    if (!slots.isEmpty()) {
+      request.setReplicas(0);
+      progress.say(
+          "%1$s stays stopped, because its replicas had the numbers %2$s, and swarm would number them from 1; give them the volumes that they need, and run 'docker service scale -d %1$s=%3$d'"
+              .formatted(service.name(), slots, service.replicas()));
+    } else if (service.hasLabel(Jobs.LABEL) && !service.isGlobal() && service.replicas() > 0) {
       request.setReplicas(0);
       progress.say(
           "%1$s is a job; to run it again, use 'docker service scale -d %1$s=%2$d'"

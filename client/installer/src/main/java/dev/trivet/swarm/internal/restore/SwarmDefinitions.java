@@ -6,6 +6,7 @@ import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.Json;
+import dev.trivet.swarm.docker.internal.RollbackTarget;
 import dev.trivet.swarm.docker.internal.SwarmSurvey;
 import dev.trivet.swarm.docker.internal.api.DockerApi;
 import dev.trivet.swarm.docker.internal.api.DockerNetwork;
@@ -13,6 +14,8 @@ import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.docker.internal.api.SwarmConfig;
+import dev.trivet.swarm.docker.internal.api.Task;
+import dev.trivet.swarm.docker.internal.moves.Replacement;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.drill.Pin;
 import java.util.Comparator;
@@ -78,6 +81,7 @@ public final class SwarmDefinitions {
     ServiceEditor spec = service.spec().edit();
     Hold.undo(spec);
     Pin.removeFrom(spec);
+    spec.removeLabel(RollbackTarget.LABEL);
     spec.replaceNetworks(id -> networkNames.computeIfAbsent(id, this::addNetwork));
     spec.removeFileIds();
     SavedService.Builder entry =
@@ -85,6 +89,11 @@ public final class SwarmDefinitions {
             .addServicesBuilder()
             .setStack(service.spec().label(Selection.STACK_LABEL))
             .setService(objectOf(service.name(), spec.json()));
+    List<Task> tasks = service.container().usesSlot() ? swarm.tasks(service) : List.of();
+    if (Replacement.isRenumberedByScaling(service, tasks)) {
+      entry.addAllSlots(
+          tasks.stream().filter(Task::isWanted).map(Task::slot).distinct().sorted().toList());
+    }
     service.container().secrets().forEach(secret -> entry.addSecrets(secret.name()));
     service.container().configs().forEach(config -> configIds.put(config.name(), config.id()));
   }

@@ -69,6 +69,14 @@ public record ServiceEditor(Json json) {
         .forEach(network -> network.put("Target", replacement.apply(network.text("Target"))));
   }
 
+  /** Old clients put the networks beside the task's template, where Docker 29 ignores them. */
+  public void moveNetworksToTask() {
+    if (json.list("TaskTemplate", "Networks").isEmpty() && json.has("Networks")) {
+      json.child("TaskTemplate").put("Networks", json.at("Networks"));
+    }
+    json.remove("Networks");
+  }
+
   /** The JSON of the mounts that meet the condition, to be changed in place. */
   public List<Json> mounts(Predicate<MountSpec> condition) {
     return container().list("Mounts").stream()
