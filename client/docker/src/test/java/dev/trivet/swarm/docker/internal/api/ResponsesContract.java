@@ -81,9 +81,10 @@ abstract class ResponsesContract {
                 ? Set.of(
                     "DockerInfo.firewallBackend",
                     "DockerInfo.hasContainerdImageStore",
+                    "MountSpec.subpath",
                     "DockerImage.digests",
                     "DockerImage$Summary.digests")
-                : Set.of());
+                : Set.of("MountSpec.subpath"));
   }
 
   private static void visit(@Nullable Object value, Map<String, Boolean> isFilled)
