@@ -84,7 +84,7 @@ abstract class ResponsesContract {
                     "MountSpec.subpath",
                     "DockerImage.digests",
                     "DockerImage$Summary.digests")
-                : Set.of("MountSpec.subpath"));
+                : Set.of());
   }
 
   private static void visit(@Nullable Object value, Map<String, Boolean> isFilled)
