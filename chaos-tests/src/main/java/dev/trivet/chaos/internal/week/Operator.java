@@ -186,11 +186,15 @@ final class Operator {
     type(
         "[ $(%s) != %d ] || docker service rollback --detach %s"
             .formatted(version, deployed.current.version(), app.service()));
+    // If the driver has ended the update, it also completes the rollback.
+    type(
+        "for i in $(seq 20); do [ $(%s) != %d ] || break; sleep 1; done"
+            .formatted(version, before.version()));
     deployed.updatedMillis = lab.now();
     if (type(version).equals(Integer.toString(before.version()))) {
       setCurrent(before);
     } else {
-      lab.comment("the driver had ended the update, after which swarm knows no earlier version");
+      lab.comment("the rollback has not reached the version before");
       deploy(before, "");
     }
   }
