@@ -172,6 +172,27 @@ final class DamagedBackupTest {
   }
 
   @Test
+  void aRepairGivesEveryBackupBothCopiesOfItsMetadata() throws IOException {
+    node.importFiles("docs", "file", "monday");
+    String old = node.run("backup create -o value" + repo);
+    var _ = node.run("volume files rm docs:/file");
+    String last = node.run("backup create -o value" + repo);
+    for (Path mirror : TestCluster.files(root.resolve("mirror/meta"))) {
+      flip(mirror, 9);
+    }
+
+    var _ = succeeded(offline("backup verify --delete-damaged " + last + repo));
+
+    assertThat(offline("backup verify" + repo).err()).doesNotContain("mirror");
+    Path originals = Files.move(root.resolve("meta"), directory.resolve("meta"));
+    var _ = succeeded(offline("backup restore " + old + " --volume docs --to " + output + repo));
+    assertThat(output.resolve("file")).hasContent("monday");
+    Files.move(originals, root.resolve("meta"));
+    Folders.deleteTree(root.resolve("mirror/meta"));
+    assertThat(offline("backup verify" + repo).err()).contains("have no mirror");
+  }
+
+  @Test
   void aBackupThatAnEarlierVersionHasPrunedDoesNotComeBackFromItsMirror() throws IOException {
     String pruned = node.run("backup create -o value" + repo);
     String kept = node.run("backup create -o value" + repo);

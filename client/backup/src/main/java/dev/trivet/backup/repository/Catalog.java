@@ -143,6 +143,11 @@ final class Catalog implements AutoCloseable {
     return mirrors;
   }
 
+  /** Whether any content, pack or mirror of content was listed. */
+  boolean hasFiles() {
+    return copies.size() > 0 || mirrors.size() > 0 || packs.all().iterator().hasNext();
+  }
+
   List<Copy> copiesOf(String name) {
     ByteString known = copies.get(StoredFile.keyOf(name));
     return known == null ? List.of() : Copy.parseAll(known);

@@ -45,6 +45,9 @@ final class ContentCheck implements AutoCloseable {
   /** By hash: the size of each damaged part or chunk. */
   private final DiskMap damagedMetadata = new DiskMap();
 
+  /** By hash: the size of each part or chunk that has no mirror. */
+  private final DiskMap unmirrored = new DiskMap();
+
   private long expectedBytes;
   private long begunBytes;
 
@@ -87,6 +90,7 @@ final class ContentCheck implements AutoCloseable {
 
   private Problems checkPart(MetadataFile file) {
     var _ = checked.add(file.getHash());
+    noteIfUnmirrored(StoredFile.of(file));
     Problems found = Problems.NONE;
     byte[] payload;
     try {
@@ -114,6 +118,7 @@ final class ContentCheck implements AutoCloseable {
           files.stream().filter(file -> checked.add(StoredFile.keyOf(file.name()))).toList();
       begunBytes += unchecked.stream().mapToLong(StoredFile::sizeBytes).sum();
       expect(begunBytes);
+      unchecked.forEach(this::noteIfUnmirrored);
       if (readsAll) {
         reader.readEach(
             unchecked,
@@ -144,6 +149,37 @@ final class ContentCheck implements AutoCloseable {
       addProblem(file, e);
     }
     repository.progress().advance(file.sizeBytes());
+  }
+
+  private void noteIfUnmirrored(StoredFile file) {
+    if (file.isMetadata() && !catalog.hasMirror(file)) {
+      unmirrored.put(StoredFile.keyOf(file.name()), DiskMap.bytes(file.sizeBytes()));
+    }
+  }
+
+  /** How many of the checked parts and chunks have no mirror. */
+  long missingMirrors() {
+    return unmirrored.size();
+  }
+
+  /** Gives each of those a mirror, unless it cannot be read. */
+  void writeMissingMirrors(RepositoryLock lock) {
+    Workers.drain(
+        unmirrored,
+        entry -> {
+          String name = StoredFile.nameOf(entry.key());
+          Salvaged file = reader.salvage(new StoredFile(name, DiskMap.number(entry.value())));
+          if (file.isIntact()) {
+            byte[] payload = file.bytes().toByteArray();
+            lock.requireHeld();
+            repository.put(
+                Mirror.of(name),
+                repository.hasFormat2()
+                    ? repository.envelope().sealCompressed(name, payload)
+                    : repository.envelope().seal(name, payload));
+          }
+        });
+    repository.storage().sync();
   }
 
   private void addProblem(StoredFile file, TrivetException failure) {
@@ -239,7 +275,14 @@ final class ContentCheck implements AutoCloseable {
   @Override
   public void close() {
     catalog.close();
-    List.of(checked, problems, intactParts, damagedFileNames, damagedPackIds, damagedMetadata)
+    List.of(
+            checked,
+            problems,
+            intactParts,
+            damagedFileNames,
+            damagedPackIds,
+            damagedMetadata,
+            unmirrored)
         .forEach(DiskMap::close);
   }
 }

@@ -91,6 +91,15 @@ final class KeptBackups {
         .addAllSparedIds(ids(id -> kept.contains(id) && !regular.contains(id)));
   }
 
+  /** Whether the listing has shown this backup. */
+  boolean isListed(String id) {
+    return all.contains(id);
+  }
+
+  boolean isEmpty() {
+    return all.isEmpty();
+  }
+
   private List<String> ids(Predicate<String> isWanted) {
     return all.stream().filter(isWanted).toList();
   }

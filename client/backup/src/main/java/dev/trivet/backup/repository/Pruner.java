@@ -2,7 +2,9 @@ package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.PruneReport;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -12,7 +14,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Removes backups, and then every file that no remaining backup refers to. */
+/**
+ * Removes backups, and then every file that no remaining backup refers to. That needs a complete
+ * list of the backups, so it deletes nothing if the list is empty, or a later one has more.
+ */
 public final class Pruner {
   /**
    * What a killed writer leaves. Any other unknown file is not the repository's, and is left alone.
@@ -42,7 +47,7 @@ public final class Pruner {
    *
    * @param unwanted backups to remove whatever the retention says; they may be damaged
    * @throws dev.trivet.errors.TrivetException REPOSITORY_DAMAGED, before anything is removed, if it
-   *     is unknown which files a remaining backup needs
+   *     is unknown which backups exist, or which files a remaining one needs
    */
   public PruneReport prune(Retention retention, Set<String> unwanted) {
     try (RepositoryLock lock = repository.lockExclusive()) {
@@ -67,17 +72,36 @@ public final class Pruner {
         UsedContent used = new UsedContent(repository, catalog);
         PackPruner packs = new PackPruner(repository, catalog.packs(), used)) {
       AtomicLong lastBackupMillis = new AtomicLong();
+      Set<String> unlisted = new TreeSet<>();
       storage.list(
           Repository.BACKUPS,
           file -> {
             addIfLeftover(file, unused);
             lastBackupMillis.accumulateAndGet(file.modifiedMillis(), Math::max);
+            unlisted.add(idOf(file));
           });
+      storage.list(
+          Mirror.of(Repository.BACKUPS),
+          file -> {
+            addIfLeftover(file, unused);
+            // The mirrors of the summaries that this prune removes go together with those.
+            if (Repository.isId(idOf(file)) && !kept.isListed(idOf(file))) {
+              unlisted.add(idOf(file));
+              unused.put(ByteString.copyFromUtf8(file.name()), DiskMap.bytes(file.sizeBytes()));
+            }
+          });
+      unlisted.removeIf(kept::isListed);
+      requireNoBackupAmong(unlisted);
+      if (kept.isEmpty() && (catalog.hasFiles() || !unlisted.isEmpty())) {
+        throw ErrorCode.REPOSITORY_DAMAGED.exception(
+            "nothing was pruned, because %s has data but lists no backup; if its first backup was interrupted, make another"
+                .formatted(storage.location()));
+      }
       PruneReport.Builder report = kept.select(retention, used);
       if (report.getDamagedIdsCount() > 0) {
         return keepFiles(report, unwanted, lock);
       }
-      addUnusedMirrors(catalog, used, report, unused);
+      addUnusedMirrors(catalog, used, unused);
       catalog.forEachUnpacked(
           (name, copy) -> {
             if (!used.contains(name, copy)) {
@@ -123,27 +147,27 @@ public final class Pruner {
     return plan.build();
   }
 
-  /** The mirrors of the summaries that this prune removes go together with these. */
-  private void addUnusedMirrors(
-      Catalog catalog, UsedContent used, PruneReport.Builder plan, DiskMap unused) {
+  private static String idOf(Storage.Entry summary) {
+    return summary.name().substring(summary.name().lastIndexOf('/') + 1);
+  }
+
+  /** The other names are leftovers, such as the mirror of a backup that version 0.5 has pruned. */
+  private void requireNoBackupAmong(Set<String> unlisted) {
+    BackupListing found = repository.backups(List.copyOf(unlisted));
+    if (found.getBackupsCount() + found.getDamagedIdsCount() > 0) {
+      throw ErrorCode.REPOSITORY_UNUSABLE.exception(
+          "nothing was pruned, because two listings of the backups in %s differ; try again"
+              .formatted(storage.location()));
+    }
+  }
+
+  private static void addUnusedMirrors(Catalog catalog, UsedContent used, DiskMap unused) {
     for (DiskMap.Entry mirror : catalog.mirrors()) {
       if (!used.containsKey(mirror.key())) {
         unused.put(
             ByteString.copyFromUtf8(Mirror.of(StoredFile.nameOf(mirror.key()))), mirror.value());
       }
     }
-    String summaries = Mirror.of(Repository.BACKUPS);
-    Set<String> leftOver = Repository.idsIn(storage, summaries);
-    plan.getKeptIdsList().forEach(leftOver::remove);
-    plan.getRemovedIdsList().forEach(leftOver::remove);
-    storage.list(
-        summaries,
-        file -> {
-          addIfLeftover(file, unused);
-          if (leftOver.contains(file.name().substring(file.name().lastIndexOf('/') + 1))) {
-            unused.put(ByteString.copyFromUtf8(file.name()), DiskMap.bytes(file.sizeBytes()));
-          }
-        });
   }
 
   private static void addIfLeftover(Storage.Entry file, DiskMap unused) {

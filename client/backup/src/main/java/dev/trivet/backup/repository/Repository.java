@@ -232,6 +232,10 @@ public final class Repository {
     return List.copyOf(ids);
   }
 
+  static boolean isId(String text) {
+    return text.matches(ID);
+  }
+
   /** The ids of the summaries in a directory, sorted. */
   static Set<String> idsIn(Storage storage, String directory) {
     Set<String> ids = new TreeSet<>();

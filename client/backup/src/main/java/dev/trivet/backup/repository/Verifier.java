@@ -23,7 +23,8 @@ public final class Verifier {
     FULL,
     /**
      * Also deletes the damaged files, so that the next backup stores them again. A pack's intact
-     * extents are kept, and a file whose mirror is intact is replaced. This waits for a prune.
+     * extents are kept, a file whose mirror is intact is replaced, and all backups get the mirrors
+     * that they lack. This waits for a prune.
      */
     DELETE_DAMAGED
   }
@@ -62,6 +63,13 @@ public final class Verifier {
       if (lock != null) {
         check.deleteDamaged(lock);
         repository.repairMirror(lock);
+        writeMissingMirrors(present, lock);
+      } else if (check.missingMirrors() > 0) {
+        repository
+            .progress()
+            .note(
+                "warning: %d files of metadata have no mirror; 'trivet backup verify --delete-damaged' writes them"
+                    .formatted(check.missingMirrors()));
       }
       Set<String> remaining = Set.copyOf(repository.backupIds());
       results.removeIf(result -> !remaining.contains(result.getId()));
@@ -70,6 +78,17 @@ public final class Verifier {
           .setFiles(check.files())
           .setBadFiles(check.badFiles())
           .build();
+    }
+  }
+
+  /** A new backup would mirror only its own files. */
+  private void writeMissingMirrors(List<String> ids, RepositoryLock lock) {
+    repository.storage().sync();
+    try (ContentCheck repaired = new ContentCheck(repository, /* readsAll= */ false)) {
+      for (String id : ids) {
+        var _ = verify(id, repaired);
+      }
+      repaired.writeMissingMirrors(lock);
     }
   }
 

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A storage that lets a test act, or fail, before each put and delete. */
-final class HookedStorage implements Storage {
+class HookedStorage implements Storage {
   private final Storage real;
   private final Consumer<String> beforeChange;
   private final boolean isFull;

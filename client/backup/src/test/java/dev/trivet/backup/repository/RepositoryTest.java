@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
@@ -230,6 +232,7 @@ final class RepositoryTest {
   @Test
   void aBackupWhoseLockExpiredIsNotCommitted() {
     Repository repository = repository(storage());
+    String earlier = backUp(repository, 0, 9);
     Repository pausing =
         repository(
             new HookedStorage(
@@ -245,7 +248,36 @@ final class RepositoryTest {
 
     assertFails(() -> backUp(pausing, 1, 1), ErrorCode.REPOSITORY_LOCKED);
 
-    assertThat(repository.backupIds()).isEmpty();
+    assertThat(repository.backupIds()).containsExactly(earlier);
+  }
+
+  /** The first two listings are those of the summaries and of their mirrors. */
+  @ParameterizedTest
+  @CsvSource({"2, 1", "2, 2", "1000, 2"})
+  void aPruneDeletesNothingIfAListingHidesBackups(int wrongListings, int hiddenBackups) {
+    Repository repository = repository(storage());
+    List<String> ids = List.of(backUp(repository, 1, 1), backUp(repository, 2, 2));
+    AtomicInteger left = new AtomicInteger(wrongListings);
+    Storage hiding =
+        new HookedStorage(storage(), _ -> {}) {
+          @Override
+          public void list(String directory, Consumer<Entry> visitor) {
+            boolean isWrong = directory.endsWith("backups") && left.getAndDecrement() > 0;
+            super.list(
+                directory,
+                file -> {
+                  if (!isWrong
+                      || ids.stream().limit(hiddenBackups).noneMatch(file.name()::endsWith)) {
+                    visitor.accept(file);
+                  }
+                });
+          }
+        };
+
+    assertThatThrownBy(() -> new Pruner(repository(hiding)).prune(Retention.ALL, Set.of()))
+        .hasMessageContaining("nothing was pruned");
+
+    assertThat(intact(repository)).isEqualTo(ids);
   }
 
   @Test
