@@ -449,7 +449,7 @@
         <version>${testcontainers.version}</version>
       </dependency>
       <dependency>
-        <!-- The S3 client of backups, and in tests the oracle for S3 signatures (Apache-2.0). Its HTTP clients would bring another Netty. -->
+        <!-- Signs S3 requests, and in tests is the oracle for signatures (Apache-2.0). Its default HTTP clients would bring another Netty. -->
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>s3</artifactId>
         <version>${awssdk.version}</version>
@@ -463,6 +463,12 @@
             <artifactId>apache-client</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <!-- The HTTP client of backups and imports (Apache-2.0). Unlike the JDK's, it can abort an upload, and tries every address of a host. -->
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>apache-client</artifactId>
+        <version>${awssdk.version}</version>
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>

@@ -140,7 +140,7 @@ final class BucketImportTest {
               "3 copied",
               "3 failed",
               "damaged: its content does not match",
-              "forbidden: the source responded 403",
+              "forbidden: the server responded 403",
               "failed the policy",
               "over: default encryption",
               "transitions of lifecycle rule 'tiered'",

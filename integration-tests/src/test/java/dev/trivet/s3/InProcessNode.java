@@ -6,8 +6,6 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.trivet.Ports;
 import dev.trivet.api.s3.S3Options;
-import dev.trivet.backup.internal.s3.S3Clients;
-import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
@@ -23,13 +21,22 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.utils.Md5Utils;
 
@@ -73,10 +80,34 @@ final class InProcessNode implements AutoCloseable {
   }
 
   static S3Client s3At(String url) {
-    return S3Clients.create(
-        new S3Storage.Endpoint(URI.create(url), "us-east-1", KEY_ID, SECRET),
-        null,
-        List.of(new ContentMd5()));
+    return s3At(url, KEY_ID, SECRET);
+  }
+
+  /** A client that reads no AWS profile, and never asks for instance metadata. */
+  static S3Client s3At(String url, String keyId, String secret) {
+    return S3Client.builder()
+        .endpointOverride(URI.create(url))
+        .region(Region.US_EAST_1)
+        .credentialsProvider(
+            StaticCredentialsProvider.create(AwsBasicCredentials.create(keyId, secret)))
+        .defaultsMode(DefaultsMode.LEGACY)
+        .forcePathStyle(true)
+        .disableS3ExpressSessionAuth(true)
+        // Many S3 servers support neither trailing checksums nor signed chunks.
+        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+        .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+        .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+        .overrideConfiguration(
+            config ->
+                config
+                    .addExecutionInterceptor(new ContentMd5())
+                    .defaultProfileFile(ProfileFile.aggregator().build())
+                    .retryStrategy(retries -> retries.maxAttempts(6)))
+        .httpClientBuilder(
+            UrlConnectionHttpClient.builder()
+                .socketTimeout(Duration.ofSeconds(60))
+                .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false)))
+        .build();
   }
 
   static byte[] randomBytes(int size) {

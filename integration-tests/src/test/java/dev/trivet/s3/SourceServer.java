@@ -2,12 +2,9 @@ package dev.trivet.s3;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.backup.internal.s3.S3Clients;
-import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.FreePorts;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,11 +39,7 @@ final class SourceServer implements AutoCloseable {
   SourceServer(Path directory) throws IOException {
     this.directory = Files.createDirectories(directory);
     url = "http://" + address;
-    s3 =
-        S3Clients.create(
-            new S3Storage.Endpoint(URI.create(url), "us-east-1", KEY_ID, SECRET),
-            null,
-            List.of(new InProcessNode.ContentMd5()));
+    s3 = InProcessNode.s3At(url, KEY_ID, SECRET);
     Files.writeString(directory.resolve("secret"), SECRET);
   }
 

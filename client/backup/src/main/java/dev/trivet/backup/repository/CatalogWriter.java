@@ -267,6 +267,7 @@ final class CatalogWriter implements ContentWriter {
     if (relisted == null) {
       writePack(takePack());
       catalog.recipes().flush();
+      repository.storage().sync();
       relisted = repository.reader();
     }
     return relisted;

@@ -120,6 +120,8 @@ public final class Pruner {
             repository,
             "some unused recipes stay",
             () -> catalog.recipes().retain(used::containsKey, lock));
+        // The next backup must not rely on a file that is still listed.
+        storage.sync();
       }
       return report
           .setRemovedFiles(ofFiles.getRemovedFiles() + ofPacks.getRemovedFiles())

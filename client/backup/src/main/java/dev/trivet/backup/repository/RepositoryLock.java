@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +91,14 @@ public final class RepositoryLock implements AutoCloseable {
     renewedMillis = System.currentTimeMillis();
     write();
     Map<String, Long> modified = new TreeMap<>();
-    storage.list(DIRECTORY, entry -> modified.put(entry.name(), entry.modifiedMillis()));
+    Consumer<Storage.Entry> visitor = entry -> modified.put(entry.name(), entry.modifiedMillis());
+    storage.list(DIRECTORY, visitor);
+    if (!modified.containsKey(name)) {
+      // If listings lag, the lock that appears last still sees the other.
+      storage.sync(name);
+      modified.clear();
+      storage.list(DIRECTORY, visitor);
+    }
     Long now = modified.remove(name);
     if (now == null) {
       throw ErrorCode.REPOSITORY_UNUSABLE.exception(
@@ -102,8 +110,13 @@ public final class RepositoryLock implements AutoCloseable {
       if (!NAME.matcher(otherName).matches()) {
         continue;
       }
+      byte[] holder = storage.get(otherName);
+      if (holder == null) {
+        continue; // It was released, and a prune that tries again will see this lock.
+      }
       // A file from the future was written before the storage's clock was set back.
-      if (Math.abs(now - other.getValue()) > EXPIRY.toMillis() || hasExited(otherName)) {
+      if (Math.abs(now - other.getValue()) > EXPIRY.toMillis()
+          || LockOwner.hasExited(new String(holder, UTF_8))) {
         storage.delete(otherName);
       } else if (name.startsWith(EXCLUSIVE) || otherName.startsWith(EXCLUSIVE)) {
         return otherName;
@@ -125,11 +138,6 @@ public final class RepositoryLock implements AutoCloseable {
       }
       storage.put(name, new byte[0]);
     }
-  }
-
-  private boolean hasExited(String otherName) {
-    byte[] other = storage.get(otherName);
-    return other != null && LockOwner.hasExited(new String(other, UTF_8));
   }
 
   private synchronized void renew() {

@@ -1,139 +1,158 @@
 package dev.trivet.backup.storage;
 
-import static java.util.Objects.requireNonNull;
-
-import dev.trivet.backup.internal.s3.S3Access;
-import dev.trivet.backup.internal.s3.S3Clients;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.Retries;
+import dev.trivet.backup.internal.s3.S3Connection;
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
+import dev.trivet.backup.internal.s3.S3Response;
+import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.FileErrors;
-import java.io.ByteArrayInputStream;
-import java.io.EOFException;
+import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.internal.DiskMap;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.UnknownHostException;
-import java.security.cert.CertPathBuilderException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.model.DeleteObjectResponse;
-import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
-import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.S3Object;
-import software.amazon.awssdk.utils.Md5Utils;
+import software.amazon.awssdk.http.SdkHttpMethod;
 
 /**
- * Objects under a prefix of an S3 bucket. The client talks only to the given endpoint with the
- * given key: it reads no AWS profile, and never asks for instance metadata.
+ * Objects under a prefix of an S3 bucket. A gateway may respond with a web page or an empty 200, so
+ * a response counts only if it is what S3 would send, and any other is retried.
  */
 public final class S3Storage implements Storage {
+  private static final int OK = 200;
+  private static final int PARTIAL_CONTENT = 206;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int MAX_PAGE_BYTES = 8 << 20;
+  private static final ByteString PUT = ByteString.copyFromUtf8("+");
+  private static final ByteString DELETED = ByteString.copyFromUtf8("-");
 
-  /** The server's address and the credentials. */
-  public record Endpoint(URI uri, String region, String accessKeyId, String secretKey)
-      implements S3Access {
-    @Override
-    public String toString() {
-      return uri.toString();
-    }
-  }
+  /** A page of a listing, and the token of the next; empty for none. */
+  private record Page(List<Entry> entries, String next) {}
 
-  private final S3Client client;
-  private final Endpoint endpoint;
+  private final S3Connection connection;
+  private final S3Connection.Endpoint endpoint;
+  private final Retries retries;
   private final String bucket;
   private final String prefix;
+  private final Object changesLock = new Object();
+
+  /** By name: the last change of each file since the last {@link #sync()}. */
+  @GuardedBy("changesLock") private DiskMap changes = new DiskMap();
+
   private volatile boolean hasSeenDeleteMarker;
 
   /**
+   * Does not connect yet.
+   *
    * @param prefix empty, or ending in a slash
    */
-  public S3Storage(Endpoint endpoint, String bucket, String prefix) {
+  public S3Storage(S3Connection.Endpoint endpoint, String bucket, String prefix, Retries retries) {
     this.endpoint = endpoint;
     this.bucket = bucket;
     this.prefix = prefix;
-    this.client = S3Clients.create(endpoint, null, List.of());
+    this.retries = retries;
+    this.connection = new S3Connection(endpoint, null, retries);
   }
 
   @Override
   public void put(String name, byte[] content) {
-    RequestBody body =
-        RequestBody.fromContentProvider(
-            () -> new ByteArrayInputStream(content), content.length, "application/octet-stream");
-    // A bucket with Object Lock requires a checksum, and every S3 server knows this one.
-    String md5 = Md5Utils.md5AsBase64(content);
-    try {
-      var _ = client.putObject(put -> put.bucket(bucket).key(prefix + name).contentMD5(md5), body);
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure("write", name, e);
-    }
+    var _ =
+        send(
+            "write",
+            name,
+            SdkHttpMethod.PUT,
+            requestFor(name),
+            content,
+            response -> {
+              requireSuccess(response);
+              if (response.bytes(0).length > 0 || response.etag().isEmpty()) {
+                throw notS3(response);
+              }
+              return true;
+            });
+    note(name, PUT);
   }
 
   @Override
   public byte @Nullable [] get(String name) {
-    try {
-      return client.getObject(
-          get -> get.bucket(bucket).key(prefix + name),
-          (response, in) -> read(in, response.contentLength(), MAX_FILE_BYTES));
-    } catch (NoSuchKeyException _) {
-      return null;
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure("read", name, e);
-    }
+    return read(name, requestFor(name), 0, MAX_FILE_BYTES);
   }
 
   @Override
   public byte @Nullable [] get(String name, int offset, int length) {
     String range = "bytes=" + offset + "-" + (offset + length - 1);
-    try {
-      return client.getObject(
-          get -> get.bucket(bucket).key(prefix + name).range(range),
-          (response, in) -> {
-            // A server may ignore the range and send the whole object.
-            int start = response.contentRange() == null ? offset : 0;
-            byte[] content = read(in, response.contentLength(), start + length);
-            return start == 0
-                ? content
-                : Arrays.copyOfRange(content, Math.min(start, content.length), content.length);
-          });
-    } catch (NoSuchKeyException _) {
-      return null;
-    } catch (SdkException | UncheckedIOException e) {
-      if (e instanceof S3Exception rejected && rejected.statusCode() == RANGE_NOT_SATISFIABLE) {
-        return new byte[0];
-      }
-      throw failure("read", name, e);
-    }
+    return read(name, requestFor(name).withHeader("Range", range), offset, length);
   }
 
-  private static byte[] read(InputStream in, @Nullable Long announcedBytes, int limit)
-      throws IOException {
-    byte[] content = in.readNBytes(limit);
-    // A broken connection is retried, and must not look like a damaged file.
-    if (announcedBytes != null && content.length < Math.min(announcedBytes, limit)) {
-      throw new EOFException("the response ended after " + content.length + " bytes");
+  private byte @Nullable [] read(String name, S3Request request, int offset, int length) {
+    return send(
+            "read",
+            name,
+            SdkHttpMethod.GET,
+            request,
+            null,
+            response -> {
+              if (response.status() == RANGE_NOT_SATISFIABLE) {
+                return Optional.of(new byte[0]);
+              }
+              return isPresent(response)
+                  ? Optional.of(contentOf(response, offset, length))
+                  : Optional.<byte[]>empty();
+            })
+        .orElse(null);
+  }
+
+  private static byte[] contentOf(S3Response response, int offset, int length) throws IOException {
+    boolean isRange = response.status() == PARTIAL_CONTENT;
+    if (isWebPage(response)
+        || (response.etag().isEmpty() && response.header("last-modified").isEmpty())
+        || (isRange && !response.header("content-range").startsWith("bytes " + offset + "-"))) {
+      throw notS3(response);
     }
-    return content;
+    // A server may ignore the range and send the whole object.
+    int start = isRange ? 0 : offset;
+    byte[] content = response.bytes(start + length);
+    return start == 0 && content.length <= length
+        ? content
+        : Arrays.copyOfRange(
+            content, Math.min(start, content.length), Math.min(start + length, content.length));
   }
 
   @Override
   public void delete(String name) {
-    try {
-      DeleteObjectResponse response =
-          client.deleteObject(delete -> delete.bucket(bucket).key(prefix + name));
-      if (Boolean.TRUE.equals(response.deleteMarker())) {
-        hasSeenDeleteMarker = true;
-      }
-    } catch (NoSuchKeyException _) {
-      // Most servers report success in this case, but not all.
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure("delete", name, e);
-    }
+    var _ =
+        send(
+            "delete",
+            name,
+            SdkHttpMethod.DELETE,
+            requestFor(name),
+            null,
+            response -> {
+              // S3 responds with 204. Some servers use 200, as does a gateway that has done
+              // nothing.
+              if (isPresent(response) && response.status() == OK && exists(name)) {
+                throw notS3(response);
+              }
+              if (response.header("x-amz-delete-marker").equals("true")) {
+                hasSeenDeleteMarker = true;
+              }
+              return true;
+            });
+    note(name, DELETED);
+  }
+
+  private boolean exists(String name) {
+    return get(name, 0, 1) != null;
   }
 
   @Override
@@ -143,22 +162,121 @@ public final class S3Storage implements Storage {
 
   @Override
   public void list(String directory, Consumer<Entry> visitor) {
-    try {
-      for (S3Object object :
-          client
-              .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + directory + "/"))
-              .contents()) {
-        String name = object.key().substring(prefix.length());
-        visitor.accept(new Entry(name, object.size(), object.lastModified().toEpochMilli()));
+    listFrom(directory + "/", visitor);
+  }
+
+  /** Visits the files whose names begin with this text. */
+  private void listFrom(String start, Consumer<Entry> visitor) {
+    String token = "";
+    do {
+      String sent = token;
+      S3Request request =
+          S3Request.of(bucket)
+              .with("list-type", "2")
+              .with("prefix", prefix + start)
+              .with("continuation-token", sent);
+      Page page =
+          send(
+              "list",
+              start,
+              SdkHttpMethod.GET,
+              request,
+              null,
+              response -> pageOf(response, start, sent));
+      page.entries().forEach(visitor);
+      token = page.next();
+    } while (!token.isEmpty());
+  }
+
+  private Page pageOf(S3Response response, String start, String sentToken) throws IOException {
+    requireSuccess(response);
+    S3Xml root = S3Xml.parse(response.text(MAX_PAGE_BYTES));
+    if (root.name().equals("Error")) {
+      throw new IOException(
+          PlainMessages.shortLine(
+              "the server responded " + root.textOf("Code") + " " + root.textOf("Message")));
+    }
+    boolean isLast = root.has("IsTruncated", "false");
+    String next = isLast ? "" : root.textOf("NextContinuationToken");
+    if (!root.name().equals("ListBucketResult")
+        || (!isLast && (next.isEmpty() || next.equals(sentToken)))) {
+      throw notS3(response);
+    }
+    List<Entry> entries = new ArrayList<>();
+    for (S3Xml object : root.all("Contents")) {
+      String key = object.textOf("Key");
+      if (!key.startsWith(prefix + start)) {
+        throw notS3(response);
       }
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure("list", directory, e);
+      entries.add(
+          new Entry(
+              key.substring(prefix.length()),
+              object.numberOf("Size"),
+              S3Xml.millis(object.textOf("LastModified"))));
+    }
+    return new Page(entries, next);
+  }
+
+  private void note(String name, ByteString change) {
+    synchronized (changesLock) {
+      changes.put(ByteString.copyFromUtf8(name), change);
     }
   }
 
-  /** An S3 write is durable once it is acknowledged. */
+  /** A write is durable once it is acknowledged, but some servers list it only later. */
   @Override
-  public void sync() {}
+  public void sync() {
+    DiskMap taken;
+    synchronized (changesLock) {
+      taken = changes;
+      changes = new DiskMap();
+    }
+    try (taken) {
+      Set<String> starts = new TreeSet<>();
+      taken.forEach(file -> starts.add(file.key().toStringUtf8().replaceFirst("(?s)/.*", "/")));
+      starts.forEach(start -> awaitListing(start, taken));
+    }
+  }
+
+  @Override
+  public void sync(String name) {
+    awaitListing(name, List.of(new DiskMap.Entry(ByteString.copyFromUtf8(name), PUT)));
+  }
+
+  /** Waits until a listing shows those of the changes whose names begin with this text. */
+  private void awaitListing(String start, Iterable<DiskMap.Entry> expected) {
+    Retries.Backoff backoff = retries.begin();
+    for (String name = firstUnlisted(start, expected);
+        name != null;
+        name = firstUnlisted(start, expected)) {
+      String problem = "its listing does not show the last change of " + name;
+      if (!backoff.await(problem)) {
+        throw failure("list", start, new IOException(problem));
+      }
+    }
+  }
+
+  private @Nullable String firstUnlisted(String start, Iterable<DiskMap.Entry> expected) {
+    try (DiskMap listed = new DiskMap()) {
+      listFrom(start, file -> listed.add(ByteString.copyFromUtf8(file.name())));
+      for (DiskMap.Entry change : expected) {
+        String name = change.key().toStringUtf8();
+        boolean isListed = listed.contains(change.key());
+        if (!name.startsWith(start) || isListed == change.value().equals(PUT)) {
+          continue;
+        }
+        if (exists(name) != isListed) {
+          return name;
+        }
+        // Another command may have written again what this one has deleted, such as its lock.
+        if (!isListed) {
+          throw failure(
+              "write", name, new IOException("the server has accepted it, but does not have it"));
+        }
+      }
+      return null;
+    }
+  }
 
   @Override
   public String location() {
@@ -174,27 +292,70 @@ public final class S3Storage implements Storage {
 
   @Override
   public void close() {
-    client.close();
-  }
-
-  private TrivetException failure(String verb, String name, RuntimeException cause) {
-    return ErrorCode.REPOSITORY_UNUSABLE.exception(
-        "cannot %s %s%s at %s: %s".formatted(verb, location(), name, endpoint, reason(cause)),
-        cause);
-  }
-
-  /** The SDK's own texts for these failures name Java classes. */
-  public static String reason(RuntimeException failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnknownHostException) {
-        return "unknown host";
-      }
-      if (cause instanceof CertPathBuilderException) {
-        return "its TLS certificate is not signed by a trusted authority";
-      }
+    connection.close();
+    synchronized (changesLock) {
+      changes.close();
     }
-    return failure instanceof UncheckedIOException io
-        ? FileErrors.reason(requireNonNull(io.getCause()))
-        : String.valueOf(failure.getMessage());
+  }
+
+  private S3Request requestFor(String name) {
+    return S3Request.of(bucket + "/" + prefix + name);
+  }
+
+  private <T> T send(
+      String verb,
+      String name,
+      SdkHttpMethod method,
+      S3Request request,
+      byte @Nullable [] body,
+      S3Connection.Reader<T> reader) {
+    try {
+      return connection.send(
+          method,
+          request,
+          body,
+          response -> {
+            try (response) {
+              return reader.read(response);
+            }
+          });
+    } catch (IOException e) {
+      throw failure(verb, name, e);
+    }
+  }
+
+  /** Throws for any error but a missing object. */
+  private static boolean isPresent(S3Response response) throws IOException {
+    try {
+      requireSuccess(response);
+      return true;
+    } catch (S3Rejection e) {
+      if (e.isMissingObject()) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private static void requireSuccess(S3Response response) throws IOException {
+    if (!response.isSuccess()) {
+      S3Rejection rejection = S3Rejection.of(response);
+      throw rejection.hasCode() || rejection.isTransient() ? rejection : notS3(response);
+    }
+  }
+
+  private static boolean isWebPage(S3Response response) {
+    return response.header("content-type").startsWith("text/html");
+  }
+
+  private static IOException notS3(S3Response response) {
+    return new IOException("the server responded " + response.status() + ", but not as S3 does");
+  }
+
+  private TrivetException failure(String verb, String name, IOException cause) {
+    return ErrorCode.REPOSITORY_UNUSABLE.exception(
+        "cannot %s %s%s at %s: %s"
+            .formatted(verb, location(), name, endpoint, S3Connection.reason(cause)),
+        cause);
   }
 }

@@ -53,10 +53,13 @@ public interface Storage extends AutoCloseable {
   /** Visits all files below a directory, in any order. */
   void list(String directory, Consumer<Entry> visitor);
 
-  /** Makes all puts and deletes durable, including those of processes that were killed. */
+  /**
+   * Makes all puts and deletes durable, including those of processes that were killed. Listings
+   * then show those of this object.
+   */
   void sync();
 
-  /** Makes one put durable. */
+  /** The same for one put. */
   default void sync(String name) {
     sync();
   }

@@ -1,9 +1,11 @@
 package dev.trivet.cli.options;
 
+import dev.trivet.backup.internal.s3.S3Connection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.s3client.S3Signer;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +32,16 @@ public final class S3KeyOptions {
       description = "The S3 region (default: ${DEFAULT-VALUE}). Trivet's own S3 accepts any.")
   private String region = "";
 
-  /** An access key and the region to sign for. */
-  public record Key(String id, String secret, String region) {
+  /**
+   * An access key and the region to sign for.
+   *
+   * @param sessionToken empty unless the key is temporary
+   */
+  public record Key(String id, String secret, String sessionToken, String region) {
+    public S3Connection.Endpoint at(URI server) {
+      return new S3Connection.Endpoint(server, region, id, secret, sessionToken);
+    }
+
     @Override
     public String toString() {
       return id;
@@ -56,7 +66,12 @@ public final class S3KeyOptions {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an access key id or region may not contain spaces, slashes or commas");
     }
-    return new Key(id.strip(), secret.strip(), region);
+    // The token belongs to the key beside it in the environment.
+    String token =
+        id.equals(System.getenv("AWS_ACCESS_KEY_ID"))
+            ? System.getenv().getOrDefault("AWS_SESSION_TOKEN", "").strip()
+            : "";
+    return new Key(id.strip(), secret.strip(), token, region);
   }
 
   private static String read(Path file) {

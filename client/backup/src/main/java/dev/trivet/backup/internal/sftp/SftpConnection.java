@@ -1,15 +1,15 @@
 package dev.trivet.backup.internal.sftp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.backup.internal.Retries;
 import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Duration;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.sshd.client.session.ClientSession;
 import org.apache.sshd.sftp.client.SftpClient;
 import org.apache.sshd.sftp.client.SftpClientFactory;
@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class SftpConnection implements AutoCloseable {
   /** OpenSSH allows ten channels by default. */
   private static final int MAX_REQUESTS = 8;
-
-  private static final int ATTEMPTS = 6;
 
   /** Work on a channel. It is repeated if the connection is lost. */
   interface Request<T> {
@@ -46,6 +44,7 @@ final class SftpConnection implements AutoCloseable {
 
   private final SftpLocation server;
   private final SshLogin login;
+  private final Retries retries;
   private final Semaphore permits = new Semaphore(MAX_REQUESTS, true);
 
   @GuardedBy("this") private final List<Channel> channels = new ArrayList<>();
@@ -57,24 +56,25 @@ final class SftpConnection implements AutoCloseable {
   /** Until then a failure is more likely a mistake than an outage, and is not retried. */
   private volatile boolean hasConnected;
 
-  SftpConnection(SftpLocation server, SshCredentials credentials) {
+  SftpConnection(SftpLocation server, SshCredentials credentials, Retries retries) {
     this.server = server;
-    this.login = new SshLogin(server, credentials);
+    this.retries = retries;
+    this.login = new SshLogin(server, credentials, retries.limits().stall());
   }
 
   /** An {@link SftpException} is the server's response, and is not retried. */
   <T> T call(Request<T> request) throws IOException {
-    for (int attempt = 1; ; attempt++) {
+    for (Retries.Backoff backoff = retries.begin(); ; ) {
       try {
-        return callOnce(request);
+        T result = callOnce(request);
+        retries.noteSuccess();
+        return result;
       } catch (IOException e) {
         if (e instanceof SftpException
             || !(hasConnected || e instanceof SshLogin.TurnedAway)
-            || attempt == ATTEMPTS
-            || Thread.currentThread().isInterrupted()) {
+            || !backoff.await("the connection to " + server.host() + " fails")) {
           throw e;
         }
-        LockSupport.parkNanos(Duration.ofMillis(250L << attempt).toNanos());
       }
     }
   }
@@ -85,6 +85,10 @@ final class SftpConnection implements AutoCloseable {
       Channel channel = borrow();
       try {
         return request.run(channel.sftp);
+      } catch (SocketTimeoutException e) {
+        // A channel that has stalled stays so.
+        abandon(channel);
+        throw e;
       } catch (SftpException | InterruptedIOException e) {
         throw e;
       } catch (IOException e) {

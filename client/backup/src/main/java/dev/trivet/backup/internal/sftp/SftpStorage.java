@@ -1,6 +1,7 @@
 package dev.trivet.backup.internal.sftp;
 
 import com.google.common.base.Throwables;
+import dev.trivet.backup.internal.Retries;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
@@ -9,6 +10,7 @@ import dev.trivet.localio.PlainMessages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.UnresolvedAddressException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,6 +35,11 @@ public final class SftpStorage implements Storage {
   /** Every server accepts requests of this size. The streams keep many in flight. */
   static final int REQUEST_BYTES = 32 << 10;
 
+  /** A server that turns logins away needs some seconds until it accepts more. */
+  private static final Retries.Limits LIMITS =
+      new Retries.Limits(
+          Retries.Limits.DEFAULT.stall(), Retries.Limits.DEFAULT.outage(), Duration.ofMillis(700));
+
   private static final int CONCURRENT_DIRECTORIES = 6;
   private static final int MAX_BUFFERED_ENTRIES = 4096;
 
@@ -54,7 +61,7 @@ public final class SftpStorage implements Storage {
                     "warning: %s lacks or denies fsync@openssh.com, so a power loss there can damage the newest backup"
                         .formatted(location.host())));
     this.location = location;
-    this.connection = new SftpConnection(location, credentials);
+    this.connection = new SftpConnection(location, credentials, new Retries(LIMITS, warnings));
   }
 
   @Override

@@ -55,7 +55,7 @@ final class SshLogin implements AutoCloseable {
   private volatile String furtherMethods = "";
 
   /** Throws INVALID_ARGUMENT if the private key cannot be read. */
-  SshLogin(SftpLocation server, SshCredentials credentials) {
+  SshLogin(SftpLocation server, SshCredentials credentials, Duration stall) {
     this.server = server;
     this.identity = SshIdentity.of(credentials);
     verifyHostBy(new KnownHostKeys(server, credentials.knownHosts()));
@@ -69,7 +69,7 @@ final class SshLogin implements AutoCloseable {
     CoreModuleProperties.NIO_WORKERS.set(client, 2);
     CoreModuleProperties.TCP_NODELAY.set(client, true);
     // Also limits the wait for each response.
-    CoreModuleProperties.IDLE_TIMEOUT.set(client, TIMEOUT.multipliedBy(2));
+    CoreModuleProperties.IDLE_TIMEOUT.set(client, stall.multipliedBy(2));
     SftpModuleProperties.SFTP_CHANNEL_OPEN_TIMEOUT.set(client, TIMEOUT);
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.cli.internal.backup;
 
+import dev.trivet.backup.internal.Retries;
 import dev.trivet.backup.internal.sftp.SftpLocation;
 import dev.trivet.backup.internal.sftp.SftpStorage;
 import dev.trivet.backup.internal.sftp.SshCredentials;
@@ -94,9 +95,11 @@ public final class RepositoryOptions {
     if (s3.matches()) {
       String prefix = s3.group(2) == null || s3.group(2).isEmpty() ? "" : s3.group(2) + "/";
       URI uri = endpointUri();
-      S3KeyOptions.Key key = accessKey.key();
       return new S3Storage(
-          new S3Storage.Endpoint(uri, key.region(), key.id(), key.secret()), s3.group(1), prefix);
+          accessKey.key().at(uri),
+          s3.group(1),
+          prefix,
+          new Retries(Retries.Limits.DEFAULT, note -> notes.accept(note)));
     }
     if (text.isEmpty() || text.matches("(?i)(s3:|[a-z][a-z0-9+.-]*://).*")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -161,6 +164,10 @@ public final class RepositoryOptions {
       files.put("repo-ssh-password-file", credentials.password());
     } else if (S3.matcher(text).matches()) {
       S3KeyOptions.Key key = accessKey.key();
+      if (!key.sessionToken().isEmpty()) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "a service needs a permanent access key, and AWS_SESSION_TOKEN marks this one as temporary");
+      }
       arguments.addAll(
           List.of(
               "--repo-endpoint=" + endpointUri(),

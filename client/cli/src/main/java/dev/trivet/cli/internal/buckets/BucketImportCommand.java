@@ -1,6 +1,7 @@
 package dev.trivet.cli.internal.buckets;
 
-import dev.trivet.backup.storage.S3Storage;
+import dev.trivet.backup.internal.Retries;
+import dev.trivet.backup.internal.s3.S3Connection;
 import dev.trivet.cli.internal.s3import.BucketImport;
 import dev.trivet.cli.internal.s3import.ImportOptions;
 import dev.trivet.cli.internal.s3import.ImportReport;
@@ -124,7 +125,9 @@ final class BucketImportCommand implements Callable<Integer> {
     if (!newName.isEmpty() && named.size() != 1) {
       throw ErrorCode.INVALID_ARGUMENT.exception("--as needs exactly one BUCKET");
     }
-    try (S3Source source = new S3Source(endpoint(), authorities);
+    try (S3Source source =
+            new S3Source(
+                endpoint(), authorities, new Retries(Retries.Limits.DEFAULT, output::hint));
         TrivetClient client = connection.connect()) {
       int level = client.cluster().status().getFeatureLevel();
       if (level < FEATURE_LEVEL) {
@@ -160,7 +163,7 @@ final class BucketImportCommand implements Callable<Integer> {
     }
   }
 
-  private S3Storage.Endpoint endpoint() {
+  private S3Connection.Endpoint endpoint() {
     if (url.contains("@")) {
       // The URL is not quoted, because it may hold a secret key.
       throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -176,7 +179,7 @@ final class BucketImportCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--region must be a name such as us-east-1, got '" + key.region() + "'");
     }
-    return new S3Storage.Endpoint(uri, key.region(), key.id(), key.secret());
+    return key.at(uri);
   }
 
   private ImportSummary importBucket(

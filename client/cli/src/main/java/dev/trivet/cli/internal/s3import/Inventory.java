@@ -7,6 +7,7 @@ import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.common.hash.Hashing;
+import dev.trivet.backup.internal.s3.S3Rejection;
 import dev.trivet.cli.internal.s3import.ListingPages.Overlap;
 import dev.trivet.cli.internal.transfer.SortedNames;
 import dev.trivet.proto.blobs.ImportSource;
@@ -109,7 +110,7 @@ final class Inventory implements AutoCloseable {
     }
     finished.remove(Listing.CURRENT);
     if (finished.size() < 2) {
-      throw SourceRejection.cannotRead(
+      throw S3Rejection.cannotRead(
           "its listing",
           bucket.hasVersions() ? "s3:ListBucketVersions" : "s3:ListBucket",
           failures.getLast());

@@ -2,6 +2,7 @@ package dev.trivet.cli.internal.s3import;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.cli.internal.transfer.ObjectListing;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.ImportSource;
@@ -44,7 +45,7 @@ record ListingPage(
   record Folder(String name, String sent) {}
 
   static ListingPage parse(String document, SourceBucket bucket) throws IOException {
-    SourceXml root = SourceXml.parse(document);
+    S3Xml root = S3Xml.parse(document);
     boolean isTruncated = root.has("IsTruncated", "true");
     if ((!isTruncated && !root.has("IsTruncated", "false"))
         || (bucket.hasVersions() && !root.all("Contents").isEmpty())) {
@@ -53,12 +54,12 @@ record ListingPage(
     boolean isEncoded = root.has("EncodingType", "url");
     List<SourceVersion> entries = new ArrayList<>();
     List<Folder> folders = new ArrayList<>();
-    for (SourceXml element : root.children()) {
+    for (S3Xml element : root.children()) {
       switch (element.name()) {
         case "Contents", "Version", "DeleteMarker" ->
             entries.add(entry(element, isEncoded, bucket));
         case "CommonPrefixes" -> {
-          for (SourceXml prefix : element.all("Prefix")) {
+          for (S3Xml prefix : element.all("Prefix")) {
             folders.add(
                 new Folder(isEncoded ? decoded(prefix.text()) : prefix.text(), prefix.text()));
           }
@@ -80,7 +81,7 @@ record ListingPage(
             : new Marker(key, root.textOf("NextVersionIdMarker"), token));
   }
 
-  private static SourceVersion entry(SourceXml element, boolean isEncoded, SourceBucket bucket)
+  private static SourceVersion entry(S3Xml element, boolean isEncoded, SourceBucket bucket)
       throws IOException {
     String key = element.textOf("Key");
     if (key.isEmpty()) {
@@ -94,7 +95,7 @@ record ListingPage(
             .setBucket(bucket.name())
             .setVersionId(versionId.isEmpty() ? Manifests.NULL_VERSION : versionId)
             .setEtag(isMarker ? "" : element.textOf("ETag").replace("\"", ""))
-            .setModifiedMillis(SourceXml.millis(element.textOf("LastModified")))
+            .setModifiedMillis(S3Xml.millis(element.textOf("LastModified")))
             .build(),
         isMarker ? 0 : element.numberOf("Size"),
         isMarker,

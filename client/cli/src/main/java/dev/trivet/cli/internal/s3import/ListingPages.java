@@ -3,6 +3,8 @@ package dev.trivet.cli.internal.s3import;
 import static dev.trivet.cli.internal.transfer.ObjectListing.KEY_ORDER;
 import static java.util.Objects.requireNonNull;
 
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
 import dev.trivet.cli.internal.s3import.ListingPage.Marker;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +31,7 @@ final class ListingPages {
   }
 
   private final SourceBucket bucket;
-  private final SourceRequest request;
+  private final S3Request request;
   private Overlap overlap;
 
   /** Null after the last page. */
@@ -50,7 +52,7 @@ final class ListingPages {
    * @param byFolder whether the keys below a further slash are reported as one folder
    */
   ListingPages(SourceBucket bucket, String prefix, boolean byFolder, int size, Overlap overlap) {
-    SourceRequest list = SourceRequest.of(bucket.name());
+    S3Request list = S3Request.of(bucket.name());
     this.bucket = bucket;
     this.overlap = overlap;
     // XML cannot carry every character of a key, so listings are requested in URL encoding.
@@ -96,7 +98,7 @@ final class ListingPages {
     ListingPage news;
     try {
       news = fetch(end).without(previous);
-    } catch (SourceRejection _) {
+    } catch (S3Rejection _) {
       return; // The server did not ask for this marker, so it need not accept it.
     }
     if (!news.isEmpty() && KEY_ORDER.compare(news.names().getFirst(), end.key()) >= 0) {
@@ -105,7 +107,7 @@ final class ListingPages {
   }
 
   private ListingPage fetch(Marker after) throws IOException {
-    SourceRequest page =
+    S3Request page =
         bucket.hasVersions()
             ? request.with("key-marker", after.key()).with("version-id-marker", after.versionId())
             : request.with("start-after", after.key()).with("continuation-token", after.token());

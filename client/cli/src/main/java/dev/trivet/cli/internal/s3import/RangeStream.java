@@ -1,5 +1,9 @@
 package dev.trivet.cli.internal.s3import;
 
+import dev.trivet.backup.internal.Retries;
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
+import dev.trivet.backup.internal.s3.S3Response;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -11,16 +15,15 @@ import org.jspecify.annotations.Nullable;
  * off, but fails if a response is longer or shorter than the listing says. Not thread-safe.
  */
 final class RangeStream extends InputStream {
-  private static final int ATTEMPTS_WITHOUT_PROGRESS = 4;
 
   private final S3Source source;
-  private final SourceRequest request;
+  private final S3Request request;
   private final SourceVersion version;
   private final long end;
   private long position;
-  private @Nullable SourceResponse response;
+  private @Nullable S3Response response;
 
-  RangeStream(S3Source source, SourceRequest request, SourceVersion version, long start, long end) {
+  RangeStream(S3Source source, S3Request request, SourceVersion version, long start, long end) {
     this.source = source;
     this.request = request;
     this.version = version;
@@ -39,8 +42,8 @@ final class RangeStream extends InputStream {
     if (length == 0 || position == end) {
       return length == 0 ? 0 : -1;
     }
-    for (int attempt = 1; ; attempt++) {
-      SourceResponse open = response == null ? open() : response;
+    for (Retries.Backoff backoff = source.backoff(); ; ) {
+      S3Response open = response == null ? open() : response;
       try {
         int count = open.body().read(bytes, offset, (int) Math.min(length, end - position));
         if (count < 0 && open.length() >= 0) {
@@ -54,21 +57,22 @@ final class RangeStream extends InputStream {
         return count;
       } catch (IOException | UncheckedIOException e) {
         close();
-        if (attempt == ATTEMPTS_WITHOUT_PROGRESS) {
-          throw new IOException("the source's response breaks off at byte " + position, e);
+        String problem = "the source's response breaks off at byte " + position;
+        if (!backoff.await(problem)) {
+          throw new IOException(problem, e);
         }
       }
     }
     throw SourceObject.wrongLength(version);
   }
 
-  private SourceResponse open() throws IOException {
+  private S3Response open() throws IOException {
     boolean isWhole = position == 0 && end == version.sizeBytes();
     String range = position + "-" + (end - 1);
-    SourceResponse opened;
+    S3Response opened;
     try {
       opened = source.open(request.withHeader("Range", isWhole ? "" : "bytes=" + range));
-    } catch (SourceRejection e) {
+    } catch (S3Rejection e) {
       throw SourceObject.explained(e);
     }
     response = opened;
@@ -86,7 +90,7 @@ final class RangeStream extends InputStream {
 
   @Override
   public void close() {
-    SourceResponse open = response;
+    S3Response open = response;
     response = null;
     if (open != null && position < end) {
       open.abort();

@@ -2,6 +2,10 @@ package dev.trivet.cli.internal.s3import;
 
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
+import dev.trivet.backup.internal.s3.S3Response;
+import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.cli.internal.s3import.ListingPages.Overlap;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -49,11 +53,11 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
    */
   Instant connect() throws IOException {
     return source.get(
-        SourceRequest.of(bucket)
+        S3Request.of(bucket)
             .with("list-type", "2")
             .with("max-keys", "1")
             .with("encoding-type", "url"),
-        SourceResponse::date);
+        S3Response::date);
   }
 
   Versioning versioning() throws IOException {
@@ -61,7 +65,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     try {
       document = document("versioning");
     } catch (IOException e) {
-      throw SourceRejection.cannotRead("its versioning", "s3:GetBucketVersioning", e);
+      throw S3Rejection.cannotRead("its versioning", "s3:GetBucketVersioning", e);
     }
     if (has(document, "<ExcludedPrefixes>|<ExcludeFolders>true")) {
       report.omit("the exclusion of prefixes or folders from versioning");
@@ -86,7 +90,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     try {
       return pages.next().entries().stream()
           .anyMatch(version -> !version.id().getVersionId().equals(Manifests.NULL_VERSION));
-    } catch (SourceRejection e) {
+    } catch (S3Rejection e) {
       if (!e.isAbsence()) {
         report.omit("old versions, if any: " + e.getMessage());
       }
@@ -99,11 +103,11 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
   /** The bucket's object lock; null if it has none, or if that failed. */
   @Nullable ObjectLock objectLock() {
     try {
-      SourceXml config = SourceXml.parse(document("object-lock"));
+      S3Xml config = S3Xml.parse(document("object-lock"));
       if (!config.has("ObjectLockEnabled", "Enabled")) {
         return null;
       }
-      SourceXml retention = config.child("Rule").child("DefaultRetention");
+      S3Xml retention = config.child("Rule").child("DefaultRetention");
       ObjectLock.Builder lock = ObjectLock.newBuilder();
       if (!retention.textOf("Mode").isBlank()) {
         lock.setDefaultMode(SourceAttributes.modeOf(retention.textOf("Mode")))
@@ -114,7 +118,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     } catch (IOException e) {
       report.fail(
           "the object lock of " + report.summary().getBucket(),
-          SourceRejection.cannotRead("it", "s3:GetBucketObjectLockConfiguration", e));
+          S3Rejection.cannotRead("it", "s3:GetBucketObjectLockConfiguration", e));
       return null;
     }
   }
@@ -184,7 +188,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
         report.note("kept " + subject + ", which the source does not have");
       }
     } catch (IOException e) {
-      report.fail(subject, SourceRejection.cannotRead("this setting", setting.right, e));
+      report.fail(subject, S3Rejection.cannotRead("this setting", setting.right, e));
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.INVALID_ARGUMENT) {
         throw e;
@@ -194,7 +198,7 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
   }
 
   private String document(String subresource) throws IOException {
-    return source.document(SourceRequest.of(bucket), subresource);
+    return source.document(S3Request.of(bucket), subresource);
   }
 
   /** Comments do not count: MinIO responds with an example of a logging rule in one. */

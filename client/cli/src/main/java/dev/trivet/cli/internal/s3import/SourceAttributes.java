@@ -1,5 +1,9 @@
 package dev.trivet.cli.internal.s3import;
 
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
+import dev.trivet.backup.internal.s3.S3Response;
+import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.Retention;
 import java.io.IOException;
@@ -17,7 +21,7 @@ import java.util.function.Consumer;
  * @param omitted receives what Trivet does not have
  */
 record SourceAttributes(
-    SourceBucket bucket, SourceRequest request, SourceResponse head, Consumer<String> omitted) {
+    SourceBucket bucket, S3Request request, S3Response head, Consumer<String> omitted) {
   private static final List<String> STORED_HEADERS =
       List.of(
           "cache-control",
@@ -26,7 +30,7 @@ record SourceAttributes(
           "content-language",
           "expires");
 
-  static boolean isEncrypted(SourceResponse head) {
+  static boolean isEncrypted(S3Response head) {
     return !head.header("x-amz-server-side-encryption").isEmpty();
   }
 
@@ -59,13 +63,13 @@ record SourceAttributes(
       String document = bucket.source().document(request, "tagging");
       // Most objects have no tags, and creating a parser costs about half as much as the request.
       boolean isEmpty = document.contains("<TagSet></TagSet>") || document.contains("<TagSet/>");
-      SourceXml tagging = SourceXml.parse(isEmpty ? "" : document);
-      for (SourceXml tag : tagging.child("TagSet").all("Tag")) {
+      S3Xml tagging = S3Xml.parse(isEmpty ? "" : document);
+      for (S3Xml tag : tagging.child("TagSet").all("Tag")) {
         tags.put(tag.textOf("Key"), tag.textOf("Value"));
       }
     } catch (IOException e) {
       String right = bucket.hasVersions() ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging";
-      throw SourceRejection.cannotRead("its tags", right, e);
+      throw S3Rejection.cannotRead("its tags", right, e);
     }
     if (tags.isEmpty() && head.header("x-amz-tagging-count").matches("[1-9].*")) {
       throw new IOException("cannot read its tags: the source counts some, but sends none");
@@ -77,14 +81,11 @@ record SourceAttributes(
     String mode = head.header("x-amz-object-lock-mode");
     String until = head.header("x-amz-object-lock-retain-until-date");
     if (bucket.hasLocks() && (mode.isEmpty() || until.isEmpty())) {
-      SourceXml retention = lock("retention", "retention", "s3:GetObjectRetention");
+      S3Xml retention = lock("retention", "retention", "s3:GetObjectRetention");
       mode = retention.textOf("Mode");
       until = retention.textOf("RetainUntilDate");
     }
-    return Retention.newBuilder()
-        .setUntilMillis(SourceXml.millis(until))
-        .setMode(modeOf(mode))
-        .build();
+    return Retention.newBuilder().setUntilMillis(S3Xml.millis(until)).setMode(modeOf(mode)).build();
   }
 
   static Retention.Mode modeOf(String text) {
@@ -100,20 +101,20 @@ record SourceAttributes(
         : status.equalsIgnoreCase("ON");
   }
 
-  private SourceXml lock(String subresource, String name, String right) throws IOException {
+  private S3Xml lock(String subresource, String name, String right) throws IOException {
     try {
-      return SourceXml.parse(bucket.source().subresource(request, subresource));
-    } catch (SourceRejection e) {
+      return S3Xml.parse(bucket.source().subresource(request, subresource));
+    } catch (S3Rejection e) {
       if (e.isMissingObject()) {
         throw SourceObject.explained(e);
       }
       if (!e.isAbsence()) {
-        throw SourceRejection.cannotRead("its " + name, right, e);
+        throw S3Rejection.cannotRead("its " + name, right, e);
       }
       if (e.isUnsupported()) {
         omitted.accept("the " + name + " of objects, if any: " + e.getMessage());
       }
-      return SourceXml.parse("");
+      return S3Xml.parse("");
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.trivet.cli.internal.s3import;
 
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
 import dev.trivet.cli.internal.s3import.ListingPages.Overlap;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,8 +25,8 @@ record SourceBucket(S3Source source, String name, boolean hasVersions, boolean h
     return new SourceBucket(source, name, false, hasLocks);
   }
 
-  SourceRequest request(SourceVersion version) {
-    return SourceRequest.of(name + "/" + version.key())
+  S3Request request(SourceVersion version) {
+    return S3Request.of(name + "/" + version.key())
         .with("versionId", hasVersions ? version.id().getVersionId() : "");
   }
 
@@ -53,7 +55,7 @@ record SourceBucket(S3Source source, String name, boolean hasVersions, boolean h
     try {
       var _ = source.head(request(version));
       return true;
-    } catch (SourceRejection e) {
+    } catch (S3Rejection e) {
       return switch (e.status()) {
         case 405 -> version.isDeleteMarker();
         case 404, 501 -> false;

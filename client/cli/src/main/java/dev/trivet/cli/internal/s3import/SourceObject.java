@@ -1,5 +1,8 @@
 package dev.trivet.cli.internal.s3import;
 
+import dev.trivet.backup.internal.s3.S3Rejection;
+import dev.trivet.backup.internal.s3.S3Request;
+import dev.trivet.backup.internal.s3.S3Response;
 import dev.trivet.cli.internal.transfer.ResumableUpload;
 import dev.trivet.client.BlobSource;
 import dev.trivet.objects.Manifests;
@@ -41,13 +44,13 @@ final class SourceObject {
 
   private final SourceBucket bucket;
   private final SourceVersion version;
-  private final SourceResponse head;
+  private final S3Response head;
 
   /** The content, if it came with the headers. */
   private final byte @Nullable [] buffered;
 
   private SourceObject(
-      SourceBucket bucket, SourceVersion version, SourceResponse head, byte @Nullable [] buffered) {
+      SourceBucket bucket, SourceVersion version, S3Response head, byte @Nullable [] buffered) {
     this.bucket = bucket;
     this.version = version;
     this.head = head;
@@ -88,7 +91,7 @@ final class SourceObject {
   private static SourceObject fetch(
       SourceBucket bucket, SourceVersion version, boolean buffers, String accepted)
       throws IOException {
-    SourceRequest request = bucket.request(version).withHeader(ACCEPT_ENCODING, accepted);
+    S3Request request = bucket.request(version).withHeader(ACCEPT_ENCODING, accepted);
     try {
       return buffers
           ? bucket
@@ -99,7 +102,7 @@ final class SourceObject {
                       new SourceObject(
                           bucket, version, response, response.bytes((int) version.sizeBytes())))
           : new SourceObject(bucket, version, bucket.source().head(request), null);
-    } catch (SourceRejection e) {
+    } catch (S3Rejection e) {
       throw explained(e);
     }
   }
@@ -139,11 +142,11 @@ final class SourceObject {
     return head.header("content-encoding").replaceAll("[^ -~]", "");
   }
 
-  private static boolean hasOtherEtag(SourceResponse response, SourceVersion version) {
+  private static boolean hasOtherEtag(S3Response response, SourceVersion version) {
     return !response.etag().isEmpty() && !response.etag().contains(version.id().getEtag());
   }
 
-  static void requireEtag(SourceResponse response, SourceVersion version) throws Changed {
+  static void requireEtag(S3Response response, SourceVersion version) throws Changed {
     if (hasOtherEtag(response, version)) {
       throw new Changed("it has changed at the source since it was listed", null);
     }
@@ -155,7 +158,7 @@ final class SourceObject {
         null);
   }
 
-  static IOException explained(SourceRejection rejection) {
+  static IOException explained(S3Rejection rejection) {
     return rejection.status() == 404 || rejection.status() == 412
         ? new Changed(String.valueOf(rejection.getMessage()), rejection)
         : rejection;
@@ -188,10 +191,10 @@ final class SourceObject {
     int count = partCount(version);
     List<Long> sizes = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
-      SourceResponse part;
+      S3Response part;
       try {
         part = headOfPart(number, count);
-      } catch (SourceRejection _) {
+      } catch (S3Rejection _) {
         return List.of(); // The server cannot address parts, or their numbers have gaps.
       }
       if (!part.header("x-amz-mp-parts-count").equals(Integer.toString(count))
@@ -205,9 +208,9 @@ final class SourceObject {
         : List.of();
   }
 
-  private SourceResponse headOfPart(int number, int count) throws IOException {
-    SourceRequest request = storedBytes().with("partNumber", Integer.toString(number));
-    SourceResponse part = bucket.source().head(request);
+  private S3Response headOfPart(int number, int count) throws IOException {
+    S3Request request = storedBytes().with("partNumber", Integer.toString(number));
+    S3Response part = bucket.source().head(request);
     if (count > 1
         && part.length() == version.sizeBytes()
         && !part.header("x-amz-mp-parts-count").isEmpty()) {
@@ -226,12 +229,12 @@ final class SourceObject {
 
   /** Each stream of this reads from the source. */
   BlobSource range(long offset, long length) {
-    SourceRequest request =
+    S3Request request =
         storedBytes().withHeader("If-Match", head.hasWeakEtag() ? "" : head.header("etag"));
     return () -> new RangeStream(bucket.source(), request, version, offset, offset + length);
   }
 
-  private SourceRequest storedBytes() {
+  private S3Request storedBytes() {
     return bucket.request(version).withHeader(ACCEPT_ENCODING, encoding());
   }
 }

@@ -1,4 +1,4 @@
-package dev.trivet.cli.internal.s3import;
+package dev.trivet.backup.internal.s3;
 
 import com.google.common.primitives.Longs;
 import java.io.IOException;
@@ -16,8 +16,8 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /** An element of a response. A missing element reads as an empty one. */
-record SourceXml(String name, String text, List<SourceXml> children) {
-  private static final SourceXml MISSING = new SourceXml("", "", List.of());
+public record S3Xml(String name, String text, List<S3Xml> children) {
+  private static final S3Xml MISSING = new S3Xml("", "", List.of());
   private static final int MAX_DEPTH = 16;
   private static final int MAX_CHILDREN = 100_000;
 
@@ -33,7 +33,7 @@ record SourceXml(String name, String text, List<SourceXml> children) {
   private static final String CHARACTER = "character";
 
   /** Returns the root element, which is empty if the document is. */
-  static SourceXml parse(String document) throws IOException {
+  public static S3Xml parse(String document) throws IOException {
     int start = document.indexOf('<');
     if (document.isBlank()) {
       return MISSING;
@@ -45,10 +45,10 @@ record SourceXml(String name, String text, List<SourceXml> children) {
       try {
         return read(document.substring(start));
       } catch (XMLStreamException _) {
-        return read(FORBIDDEN.matcher(document.substring(start)).replaceAll(SourceXml::escaped));
+        return read(FORBIDDEN.matcher(document.substring(start)).replaceAll(S3Xml::escaped));
       }
     } catch (XMLStreamException e) {
-      throw new IOException("the source's response is not S3's XML", e);
+      throw new IOException("the server's response is not S3's XML", e);
     }
   }
 
@@ -60,7 +60,7 @@ record SourceXml(String name, String text, List<SourceXml> children) {
     return Matcher.quoteReplacement("<?" + CHARACTER + " " + character + "?>");
   }
 
-  private static SourceXml read(String document) throws XMLStreamException {
+  private static S3Xml read(String document) throws XMLStreamException {
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     // These limits also count the likes of &quot;, and without a DTD nothing can expand.
@@ -71,10 +71,10 @@ record SourceXml(String name, String text, List<SourceXml> children) {
     return element(reader, 1);
   }
 
-  private static SourceXml element(XMLStreamReader reader, int depth) throws XMLStreamException {
+  private static S3Xml element(XMLStreamReader reader, int depth) throws XMLStreamException {
     String name = reader.getLocalName();
     StringBuilder text = new StringBuilder();
-    List<SourceXml> children = new ArrayList<>();
+    List<S3Xml> children = new ArrayList<>();
     while (reader.next() != XMLStreamConstants.END_ELEMENT) {
       if (reader.isStartElement()) {
         if (depth == MAX_DEPTH || children.size() == MAX_CHILDREN) {
@@ -89,16 +89,16 @@ record SourceXml(String name, String text, List<SourceXml> children) {
         text.append((char) Integer.parseInt(reader.getPIData()));
       }
     }
-    return new SourceXml(name, text.toString(), children);
+    return new S3Xml(name, text.toString(), children);
   }
 
-  List<SourceXml> all(String child) {
+  public List<S3Xml> all(String child) {
     return children.stream().filter(element -> element.name.equals(child)).toList();
   }
 
   /** The first child of this name. */
-  SourceXml child(String child) {
-    for (SourceXml element : children) {
+  public S3Xml child(String child) {
+    for (S3Xml element : children) {
       if (element.name.equals(child)) {
         return element;
       }
@@ -106,31 +106,31 @@ record SourceXml(String name, String text, List<SourceXml> children) {
     return MISSING;
   }
 
-  String textOf(String child) {
+  public String textOf(String child) {
     return child(child).text;
   }
 
   /** Whether a child has this text, whatever its case and the space around it. */
-  boolean has(String child, String value) {
+  public boolean has(String child, String value) {
     return textOf(child).strip().equalsIgnoreCase(value);
   }
 
   /** The number in a child; 0 if there is none. */
-  long numberOf(String child) throws IOException {
+  public long numberOf(String child) throws IOException {
     String number = textOf(child).strip();
     Long value = Longs.tryParse(number.isEmpty() ? "0" : number);
     if (value == null || value < 0) {
-      throw new IOException("the source sent '" + number + "' as " + child);
+      throw new IOException("the server sent '" + number + "' as " + child);
     }
     return value;
   }
 
   /** A time in ISO 8601 as milliseconds since the epoch; 0 if the text is empty. */
-  static long millis(String time) throws IOException {
+  public static long millis(String time) throws IOException {
     try {
       return time.isBlank() ? 0 : OffsetDateTime.parse(time.strip()).toInstant().toEpochMilli();
     } catch (DateTimeParseException | ArithmeticException e) {
-      throw new IOException("the source sent '" + time + "' as a time", e);
+      throw new IOException("the server sent '" + time + "' as a time", e);
     }
   }
 }

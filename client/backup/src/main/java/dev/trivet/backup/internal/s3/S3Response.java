@@ -1,4 +1,4 @@
-package dev.trivet.cli.internal.s3import;
+package dev.trivet.backup.internal.s3;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -23,29 +23,33 @@ import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
-/** A response of the source. Its headers remain readable after it is closed. Not thread-safe. */
-final class SourceResponse implements AutoCloseable {
+/** A response of an S3 server. Its headers remain readable after it is closed. Not thread-safe. */
+public final class S3Response implements AutoCloseable {
   private static final String METADATA = "x-amz-meta-";
 
   private final SdkHttpResponse head;
   private final AbortableInputStream body;
 
-  SourceResponse(HttpExecuteResponse response) {
+  S3Response(HttpExecuteResponse response) {
     this.head = response.httpResponse();
     this.body = response.responseBody().orElseGet(AbortableInputStream::createEmpty);
   }
 
-  int status() {
+  public int status() {
     return head.statusCode();
   }
 
+  public boolean isSuccess() {
+    return status() / 100 == 2;
+  }
+
   /** Empty if there is none. */
-  String header(String name) {
+  public String header(String name) {
     return decoded(head.firstMatchingHeader(name).orElse(""));
   }
 
   /** The user's metadata, by lower-case name. */
-  Map<String, String> metadata() {
+  public Map<String, String> metadata() {
     Map<String, String> metadata = new TreeMap<>();
     head.forEachHeader(
         (name, values) -> {
@@ -58,27 +62,27 @@ final class SourceResponse implements AutoCloseable {
   }
 
   /** The declared length of the body, or -1. */
-  long length() {
+  public long length() {
     return requireNonNullElse(Longs.tryParse(header("content-length")), -1L);
   }
 
   /** Without quotes and the mark of a weak ETag; empty if there is none. */
-  String etag() {
+  public String etag() {
     return header("etag").substring(hasWeakEtag() ? 2 : 0).replace("\"", "");
   }
 
   /** A server or proxy weakens the ETag when it compresses or decompresses the content. */
-  boolean hasWeakEtag() {
+  public boolean hasWeakEtag() {
     return header("etag").startsWith("W/");
   }
 
-  /** The source's time in whole seconds, or ours if it does not say. */
-  Instant date() {
+  /** The server's time in whole seconds, or ours if it does not say. */
+  public Instant date() {
     return requireNonNullElse(time("date"), Instant.now().truncatedTo(ChronoUnit.SECONDS));
   }
 
   /** Null if the header is missing or malformed. */
-  @Nullable Instant time(String name) {
+  public @Nullable Instant time(String name) {
     try {
       return DateTimeFormatter.RFC_1123_DATE_TIME.parse(header(name), Instant::from);
     } catch (DateTimeParseException _) {
@@ -86,31 +90,31 @@ final class SourceResponse implements AutoCloseable {
     }
   }
 
-  InputStream body() {
+  public InputStream body() {
     return body;
   }
 
   /** Reads the body. Of one that is longer than the limit, it reads one more byte. */
-  byte[] bytes(int limit) throws IOException {
+  public byte[] bytes(int limit) throws IOException {
     byte[] bytes = body.readNBytes(limit + 1);
     if (bytes.length > limit) {
       body.abort();
     } else if (bytes.length < length()) {
-      throw new EOFException("the source's response breaks off");
+      throw new EOFException("the server's response breaks off");
     }
     return bytes;
   }
 
-  String text(int maxBytes) throws IOException {
+  public String text(int maxBytes) throws IOException {
     byte[] bytes = bytes(maxBytes);
     if (bytes.length > maxBytes) {
-      throw new IOException("the source's response is larger than " + (maxBytes >> 10) + " KiB");
+      throw new IOException("the server's response is larger than " + (maxBytes >> 10) + " KiB");
     }
     return new String(bytes, UTF_8);
   }
 
   /** Closes the connection instead of reading the rest of the body. */
-  void abort() {
+  public void abort() {
     body.abort();
   }
 
