@@ -16,13 +16,13 @@ import java.util.concurrent.Callable;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Another project's S3 server, which listens only on loopback and contacts no other host. */
-final class SourceServer implements AutoCloseable {
+public final class SourceServer implements AutoCloseable {
   /** Garage accepts only keys of this form. */
   static final String KEY_ID = "GK0123456789abcdef01234567";
 
   static final String SECRET = "0123456789abcdef".repeat(4);
 
-  enum Kind {
+  public enum Kind {
     MINIO,
     GARAGE,
     SEAWEEDFS,
@@ -30,13 +30,13 @@ final class SourceServer implements AutoCloseable {
   }
 
   final String url;
-  final S3Client s3;
+  public final S3Client s3;
 
   private final String address = FreePorts.address();
   private final Path directory;
   private final List<Process> processes = new ArrayList<>();
 
-  SourceServer(Path directory) throws IOException {
+  public SourceServer(Path directory) throws IOException {
     this.directory = Files.createDirectories(directory);
     url = "http://" + address;
     s3 = InProcessNode.s3At(url, KEY_ID, SECRET);
@@ -44,7 +44,7 @@ final class SourceServer implements AutoCloseable {
   }
 
   /** Returns once the server stores objects. */
-  void start(Kind kind) throws IOException, InterruptedException {
+  public void start(Kind kind) throws IOException, InterruptedException {
     switch (kind) {
       case MINIO -> startMinio();
       case GARAGE -> startGarage();
@@ -52,6 +52,12 @@ final class SourceServer implements AutoCloseable {
       case CEPH -> startCeph();
     }
     retry(s3::listBuckets);
+  }
+
+  /** The options for a backup repository on this server. */
+  public String repo(String location) {
+    return " --repo %s --repo-endpoint %s --access-key-id %s --secret-key-file %s"
+        .formatted(location, url, KEY_ID, directory.resolve("secret"));
   }
 
   String importCommand(String arguments) {

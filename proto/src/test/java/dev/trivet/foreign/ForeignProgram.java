@@ -55,6 +55,7 @@ public enum ForeignProgram {
   PYTHON("python3", "python3"),
   RADOSGW("radosgw", "radosgw"),
   RADOSGW_ADMIN("radosgw-admin", "ceph-common"),
+  PROFTPD("proftpd", "proftpd-core proftpd-mod-crypto"),
   RCLONE("rclone", "rclone"),
   RESTIC("restic", "restic"),
   S3CMD("s3cmd", "s3cmd"),

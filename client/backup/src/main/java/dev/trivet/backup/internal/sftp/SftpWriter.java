@@ -78,8 +78,14 @@ final class SftpWriter {
 
   private void fill(SftpClient sftp, SftpClient.CloseableHandle handle, String file, byte[] content)
       throws IOException {
-    try (OutputStream out =
-        new SftpOutputStreamAsync((AbstractSftpClient) sftp, REQUEST_BYTES, file, handle, false)) {
+    AbstractSftpClient raw = (AbstractSftpClient) sftp;
+    // ProFTPD confuses the halves of split requests on different channels. With 0, each request
+    // fills one packet.
+    int bufferBytes =
+        raw.getClientChannel().getRemoteWindow().getPacketSize() < 2 * REQUEST_BYTES
+            ? 0
+            : REQUEST_BYTES;
+    try (OutputStream out = new SftpOutputStreamAsync(raw, bufferBytes, file, handle, false)) {
       out.write(content);
     }
     if (!fsync(sftp, handle) && !isUnsynced.getAndSet(true)) {
