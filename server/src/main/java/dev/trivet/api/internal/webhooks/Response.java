@@ -28,13 +28,20 @@ record Response(int status, String body, String retryAfter) {
     String error = "the receiver responded with HTTP " + status;
     return switch (status / 100) {
       case 0 -> "the response is not HTTP";
-      case 2 ->
-          type == WebhookType.SLACK && SLACK_NOT_OK.matcher(body).lookingAt()
-              ? "Slack rejected the message; the URL must be that of an incoming webhook"
-              : "";
+      case 2 -> errorDespiteSuccess(type);
       case 3 -> error + ", and redirects are not followed";
       default -> error + reason(type);
     };
+  }
+
+  private String errorDespiteSuccess(WebhookType type) {
+    if (type == WebhookType.SLACK && SLACK_NOT_OK.matcher(body).lookingAt()) {
+      return "Slack rejected the message; the URL must be that of an incoming webhook";
+    }
+    // So responds healthchecks.io, and nobody would miss the heartbeat.
+    return type == WebhookType.HEARTBEAT && body.strip().equals("OK (not found)")
+        ? "the monitor does not know this check"
+        : "";
   }
 
   private String reason(WebhookType type) {

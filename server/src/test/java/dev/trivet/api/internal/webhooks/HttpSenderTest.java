@@ -204,6 +204,7 @@ final class HttpSenderTest {
         "SLACK | 404 | /hush was not found | HTTP 404",
         "NTFY | 404 | {\"code\":40401,\"error\":\"hush\"} | must end with a topic",
         "NTFY | 429 | {\"code\":42908,\"http\":429} | daily limit",
+        "HEARTBEAT | 200 | OK (not found) | does not know this check",
         "JSON | 400 | hush_hush | HTTP 400"
       })
   void anErrorShowsTheServicesCodeAndNothingElseOfTheResponse(
