@@ -137,7 +137,7 @@ final class BucketImportTest {
     try (FlawedSource source = new FlawedSource()) {
       assertThat(node.run(1, node.importCommand(source.url(), "flawed")))
           .contains(
-              "3 copied",
+              "5 copied",
               "3 failed",
               "damaged: its content does not match",
               "forbidden: the server responded 403",
@@ -146,8 +146,9 @@ final class BucketImportTest {
               "transitions of lifecycle rule 'tiered'",
               "over: lifecycle rule 'special'");
       node.run(3, "blob stat flawed/damaged");
+      assertThat(source.downloads).containsOnlyOnce("plain", "encrypted");
       assertThat(node.run(1, node.importCommand(source.url(), "flawed --delete --ignore-etags")))
-          .contains("1 copied", "3 unchanged", "0 deleted");
+          .contains("1 copied", "5 unchanged", "0 deleted");
       assertThat(source.methods).containsOnly("GET", "HEAD");
     }
     assertThat(node.read("flawed", "breaks-off")).isEqualTo(FlawedSource.CONTENT);

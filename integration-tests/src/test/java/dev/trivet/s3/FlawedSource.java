@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * An S3 server on loopback that lists its keys out of order and lacks most operations. Each key
@@ -25,7 +26,14 @@ final class FlawedSource implements AutoCloseable {
   static final byte[] CONTENT = InProcessNode.randomBytes(300_000);
 
   private static final List<String> KEYS =
-      List.of("plain", "breaks-off", "damaged", "opaque-etag", "forbidden");
+      List.of(
+          "plain",
+          "breaks-off",
+          "damaged",
+          "opaque-etag",
+          "forbidden",
+          "encrypted",
+          "encrypted-opaque");
   private static final Map<String, String> DOCUMENTS =
       Map.of(
           "lifecycle",
@@ -41,6 +49,9 @@ final class FlawedSource implements AutoCloseable {
               "<ServerSideEncryptionConfiguration><Rule></Rule></ServerSideEncryptionConfiguration>");
 
   final Set<String> methods = ConcurrentHashMap.newKeySet();
+
+  /** The key of each request for a whole object. */
+  final List<String> downloads = new CopyOnWriteArrayList<>();
 
   private final HttpServer server;
 
@@ -67,6 +78,9 @@ final class FlawedSource implements AutoCloseable {
     exchange
         .getResponseHeaders()
         .add("x-amz-meta-city", new String("Köln".getBytes(UTF_8), ISO_8859_1));
+    if (key.startsWith("encrypted")) {
+      exchange.getResponseHeaders().add("x-amz-server-side-encryption", "AES256");
+    }
     if (query != null) {
       String document = query.contains("list-type") ? listing() : DOCUMENTS.get(query);
       send(
@@ -84,6 +98,7 @@ final class FlawedSource implements AutoCloseable {
       exchange.getResponseBody().flush();
       throw new IOException("this makes the server close the connection");
     } else {
+      downloads.add(key);
       send(exchange, 200, CONTENT);
     }
   }
@@ -93,7 +108,7 @@ final class FlawedSource implements AutoCloseable {
     for (String key : KEYS) {
       String etag =
           switch (key) {
-            case "damaged" -> "0".repeat(32);
+            case "damaged", "encrypted-opaque" -> "0".repeat(32);
             case "opaque-etag" -> "opaque";
             default -> HexFormat.of().formatHex(Hashes.md5().digest(CONTENT));
           };

@@ -21,11 +21,13 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies one version, which becomes visible only after its content is verified. If the source's
  * ETag can be computed from the content, the stored bytes must yield it. Otherwise the source is
- * read a second time, and both reads must agree.
+ * read a second time, and both reads must agree. The ETag of an encrypted object proves its content
+ * if it matches, and nothing if it does not.
  */
 final class ContentCopy {
   /** A larger object is split even if the source has it in one piece, so that it cannot expire. */
@@ -40,7 +42,11 @@ final class ContentCopy {
   private final ImportReport report;
   private final String etag;
   private final long sizeBytes;
+
+  /** Whether a mismatch with the ETag means damage. */
   private final boolean trustsEtag;
+
+  private final boolean mayHaveMd5Etag;
 
   ContentCopy(Blobs blobs, SourceObject object, ImportReport report, boolean ignoresEtags) {
     this.blobs = blobs;
@@ -49,6 +55,7 @@ final class ContentCopy {
     this.etag = object.version().id().getEtag().toLowerCase(Locale.ROOT);
     this.sizeBytes = object.version().sizeBytes();
     this.trustsEtag = !ignoresEtags && !object.isEncrypted();
+    this.mayHaveMd5Etag = !ignoresEtags && !object.hasManagedKey() && etag.matches("[0-9a-f]{32}");
   }
 
   /**
@@ -89,19 +96,33 @@ final class ContentCopy {
     return stored;
   }
 
-  private boolean hasMd5Etag() {
-    return trustsEtag && etag.matches("[0-9a-f]{32}");
+  private Manifest put(TransferStep.Builder step) throws IOException {
+    if (mayHaveMd5Etag) {
+      Manifest stored = putIfMatching(etag, step);
+      if (stored != null) {
+        return stored;
+      }
+      if (trustsEtag) {
+        throw new IOException(MISMATCH);
+      }
+    }
+    Manifest stored =
+        putIfMatching(Hashes.md5Of(report.counting(object.range(0, sizeBytes))), step);
+    if (stored == null) {
+      throw new IOException(UNSTABLE);
+    }
+    return stored;
   }
 
-  private Manifest put(TransferStep.Builder step) throws IOException {
-    BlobSource content = report.counting(object.content());
-    String md5 = hasMd5Etag() ? etag : Hashes.md5Of(report.counting(object.range(0, sizeBytes)));
+  /** Null if the content has another MD5. */
+  private @Nullable Manifest putIfMatching(String md5, TransferStep.Builder step)
+      throws IOException {
     step.getPutBuilder().getContentBuilder().setMd5(ByteString.fromHex(md5));
     try {
-      return blobs.transfers().put(step.build(), content::open);
+      return blobs.transfers().put(step.build(), report.counting(object.content())::open);
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.BAD_DIGEST) {
-        throw new IOException(hasMd5Etag() ? MISMATCH : UNSTABLE, e);
+        return null;
       }
       throw e;
     }
@@ -120,20 +141,20 @@ final class ContentCopy {
             request,
             text.printToString(step.getSource()) + text.printToString(request) + sizes);
     List<Part> parts = new ArrayList<>();
+    WholeMd5 whole = new WholeMd5(mayHaveMd5Etag);
     long offset = 0;
     for (long size : sizes) {
       int number = parts.size() + 1;
       Part earlier = upload.earlier(number);
-      parts.add(
-          earlier != null
-              ? earlier
-              : upload.put(number, report.counting(object.range(offset, size))));
+      BlobSource range = report.counting(object.range(offset, size));
+      parts.add(earlier != null ? earlier : upload.put(number, whole.observing(range)));
+      whole.endPart(parts.getLast());
       offset += size;
     }
     if (!multipartEtag(parts).equals(etag)) {
       require(!(isOriginal && trustsEtag), upload, MISMATCH);
-      String md5 = readAgain(parts, upload);
-      require(!hasMd5Etag() || md5.equals(etag), upload, MISMATCH);
+      String md5 = whole.matches(etag) ? etag : readAgain(parts, upload);
+      require(!(mayHaveMd5Etag && trustsEtag) || md5.equals(etag), upload, MISMATCH);
       step.setMd5(ByteString.fromHex(md5));
     }
     return upload.complete(parts, step);

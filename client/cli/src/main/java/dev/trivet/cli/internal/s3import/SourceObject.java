@@ -173,6 +173,11 @@ final class SourceObject {
     return SourceAttributes.isEncrypted(head);
   }
 
+  /** With a key of a key management service, the ETag is never an MD5. */
+  boolean hasManagedKey() {
+    return head.header("x-amz-server-side-encryption").startsWith("aws:kms");
+  }
+
   /** Reads the attributes, and reports those that Trivet does not have. */
   ObjectAttributes attributes(Consumer<String> omitted) throws IOException {
     return new SourceAttributes(bucket, bucket.request(version), head, omitted).read();
