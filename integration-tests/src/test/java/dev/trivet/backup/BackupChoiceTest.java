@@ -97,6 +97,22 @@ final class BackupChoiceTest {
   }
 
   @Test
+  void aNameThatHasBelongedToSeveralVolumesIsNotResolvedInSilence() throws Exception {
+    production.importFiles("db", "orders", "all of them");
+    String former = backUp(production);
+    assertThat(production.attempt("backup restore --volume db --as a" + repo).err())
+        .doesNotContain("several");
+    var _ = production.run("volume rm db");
+    production.importFiles("db", "orders", "none");
+    String present = backUp(production);
+
+    for (String target : List.of("--as b", "--path orders --as c")) {
+      assertThat(production.attempt("backup restore --volume db " + target + repo).err())
+          .contains("db has belonged to several volumes", present, former);
+    }
+  }
+
+  @Test
   void aBackupThatLacksTheStacksIsAFindingUntilTheNextOne() {
     var _ =
         production.run("backup create --stacks-from unix://" + directory.resolve("none") + repo);

@@ -17,8 +17,11 @@ import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -105,6 +108,17 @@ final class BackupFinder {
 
   /** The backup to restore from: the named one, or else the newest that suits the target. */
   BackupSummary toRestore(String argument, Target target) {
+    return withNamesakes(argument, target, holding(argument, target));
+  }
+
+  private BackupSummary withNamesakes(String argument, Target target, BackupSummary chosen) {
+    if (target.kind() == Section.Kind.VOLUME) {
+      warnOfNamesakes(argument, chosen, List.of(target.sourceName()));
+    }
+    return chosen;
+  }
+
+  private BackupSummary holding(String argument, Target target) {
     if (target.equals(Target.EVERYTHING)) {
       return isNamed(argument) ? named(argument) : newestOfAnother();
     }
@@ -144,7 +158,11 @@ final class BackupFinder {
    * as missing if an earlier backup has files there.
    */
   BackupSummary withPaths(String argument, Target volume, PathRestore paths) {
-    BackupSummary first = toRestore(argument, volume);
+    return withNamesakes(argument, volume, holdingPaths(argument, volume, paths));
+  }
+
+  private BackupSummary holdingPaths(String argument, Target volume, PathRestore paths) {
+    BackupSummary first = holding(argument, volume);
     TrivetException problem = paths.problemWith(first);
     if (problem == null && paths.hasFilesIn(first)) {
       return first;
@@ -253,6 +271,41 @@ final class BackupFinder {
         };
     var _ =
         earlierThan(backup).limit(SEARCHED_FOR_CONTENT).anyMatch(unlessDamaged(explainsTheRest));
+  }
+
+  /**
+   * Names the last backup of each earlier volume that has had one of these names, unless the user
+   * has chosen the backup.
+   */
+  void warnOfNamesakes(String argument, BackupSummary backup, Collection<String> names) {
+    Map<String, Set<Long>> known = new HashMap<>();
+    volumesOf(backup)
+        .filter(volume -> names.contains(volume.getName()))
+        .forEach(
+            volume -> known.put(volume.getName(), new HashSet<>(Set.of(volume.getVolumeId()))));
+    Predicate<BackupSummary> visit =
+        earlier -> {
+          for (Section volume : volumesOf(earlier).toList()) {
+            Set<Long> ids = known.get(volume.getName());
+            if (ids != null && ids.add(volume.getVolumeId())) {
+              note(
+                  "warning: the name %s has belonged to several volumes; using the one in backup %s, while backup %s is the last of another, with %s"
+                      .formatted(
+                          volume.getName(),
+                          backup.getId(),
+                          earlier.getId(),
+                          ProgressBar.size(volume.getSizeBytes())));
+            }
+          }
+          return false;
+        };
+    if (!isNamed(argument)) {
+      var _ = earlierThan(backup).anyMatch(unlessDamaged(visit));
+    }
+  }
+
+  private Stream<Section> volumesOf(BackupSummary backup) {
+    return sectionsOf(backup).filter(each -> each.getKind() == Section.Kind.VOLUME);
   }
 
   /** The same cluster's backups before this one, newest first. */

@@ -137,6 +137,7 @@ public final class ServiceBackups implements Backups {
                     "name a complete one from 'trivet backup ls', or restore single files with --path");
               }
             });
+    finder.warnOfNamesakes(id, backup, volumes);
     finder.warnOfEmptied(
         backup, each -> each.getKind() == Section.Kind.VOLUME && volumes.contains(each.getName()));
     return backup.getId();
