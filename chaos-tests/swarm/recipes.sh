@@ -107,7 +107,7 @@ test_recover() {
   shell_on 1 <<'END'
 mkdir -p data/reports && { echo the-report-of-march; head -c 300000 /dev/urandom; } >data/reports/march.pdf
 tar -C data -c . | trivet volume import data -
-trivet backup create --repo before-recovery
+trivet backup create --no-encryption --repo before-recovery
 trivet cluster status --wait-healthy 120
 END
   within 30 "a key is written" put_key 1 recovered kept

@@ -92,7 +92,7 @@ final class BackupChoiceTest {
 
     // First emptied, and then removed.
     var _ = production.run("volume files rm -r html:/uploads");
-    var _ = production.run("backup create" + repo);
+    var _ = production.run("backup create --no-encryption" + repo);
     assertThat(production.run(restore + " -o value")).isEqualTo(full);
   }
 
@@ -115,7 +115,10 @@ final class BackupChoiceTest {
   @Test
   void aBackupThatLacksTheStacksIsAFindingUntilTheNextOne() {
     var _ =
-        production.run("backup create --stacks-from unix://" + directory.resolve("none") + repo);
+        production.run(
+            "backup create --no-encryption --stacks-from unix://"
+                + directory.resolve("none")
+                + repo);
 
     assertThat(findings()).contains(Finding.Kind.BACKUP_LACKS_STACKS);
     assertThat(succeeded(offline("backup ls" + repo))).endsWith("NO-STACKS");
@@ -125,6 +128,18 @@ final class BackupChoiceTest {
     assertThat(findings()).doesNotContain(Finding.Kind.BACKUP_LACKS_STACKS);
   }
 
+  @Test
+  void aNewRepositoryNeedsAKeyAndAnOldOneWithoutIsAFinding() {
+    assertFails(production.attempt("backup create" + repo), "needs a key");
+    assertThat(directory.resolve("repo/config")).doesNotExist();
+
+    var _ = backUp(production);
+    assertThat(findings()).doesNotContain(Finding.Kind.BACKUP_UNENCRYPTED);
+
+    var _ = production.run("backup create" + repo);
+    assertThat(findings()).contains(Finding.Kind.BACKUP_UNENCRYPTED);
+  }
+
   private List<Finding.Kind> findings() {
     return production.client.cluster().status().getVerdict().getFindingsList().stream()
         .map(Finding::getKind)
@@ -132,7 +147,7 @@ final class BackupChoiceTest {
   }
 
   private String backUp(BackupNode node) {
-    return node.run("backup create -o value" + repo);
+    return node.run("backup create --no-encryption -o value" + repo);
   }
 
   private static void assertFails(Result result, String... messages) {

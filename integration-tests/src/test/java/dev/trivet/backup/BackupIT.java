@@ -152,7 +152,7 @@ final class BackupIT {
     var _ = create(repo);
     String last = create(repo).getId();
     var _ = source.run("volume rm --purge removed");
-    String line = source.run("backup create" + repo);
+    String line = source.run("backup create --no-encryption" + repo);
     String newest = succeeded(offline("backup verify latest -o value" + repo));
     String restore = "backup restore -o value --volume removed" + repo;
 
@@ -198,7 +198,8 @@ final class BackupIT {
   @Test
   void aScheduleReportsAFailureAndGoesOn() throws Exception {
     Path blocker = Files.createFile(directory.resolve("scheduled"));
-    Process schedule = source.start("backup create --every 1s --keep 2 --repo " + blocker);
+    Process schedule =
+        source.start("backup create --no-encryption --every 1s --keep 2 --repo " + blocker);
     try {
       await()
           .atMost(PATIENCE)
@@ -255,12 +256,14 @@ final class BackupIT {
         var _ = second.run(command);
       }
       assertFails(
-          second.attempt("backup create --user alice:a " + guarded), 6, "permission denied");
+          second.attempt("backup create --no-encryption --user alice:a " + guarded),
+          6,
+          "permission denied");
       assertFails(
           second.attempt("backup restore --user alice:a --volume db --as x " + plain),
           6,
           "permission denied");
-      var _ = second.run("backup create --user root:r " + guarded);
+      var _ = second.run("backup create --no-encryption --user root:r " + guarded);
 
       var _ = third.ready().run("backup restore " + guarded);
 
@@ -341,7 +344,7 @@ final class BackupIT {
 
   private BackupSummary create(String repo) throws IOException {
     BackupSummary.Builder backup = BackupSummary.newBuilder();
-    JsonFormat.parser().merge(source.run("backup create -o json " + repo), backup);
+    JsonFormat.parser().merge(source.run("backup create --no-encryption -o json " + repo), backup);
     return backup.build();
   }
 

@@ -73,7 +73,7 @@ final class ChangedBytesTest {
       }
 
       assertThat(rangeSteps(node)).isNotEmpty().containsOnly(RangeStep.Kind.UNCHANGED);
-      var _ = node.run("backup create --keep-last 1" + repo());
+      var _ = node.run("backup create --no-encryption --keep-last 1" + repo());
       assertRestores("pruned");
 
       // No range has changed, but the repository can no longer supply them.

@@ -77,7 +77,7 @@ final class DamagedBackupTest {
       sample.blob("photos", "p" + i, 1_200_000);
     }
     sample.files("docs", "d", 20, 100_000);
-    var _ = node.run("backup create" + repo);
+    var _ = node.run("backup create --no-encryption" + repo);
     flip("blob photos/p1");
     flip("file docs:/d12");
     List<String> lost = List.of("blob photos/p1", "file docs:/d12");
@@ -109,7 +109,7 @@ final class DamagedBackupTest {
   @Test
   void aPruneDeletesNothingWhileRecipesAreMissing() throws IOException {
     sample.files("docs", "d", 100, 8000);
-    var _ = node.run("backup create" + repo);
+    var _ = node.run("backup create --no-encryption" + repo);
     Path recipes = Files.move(root.resolve("recipes"), directory.resolve("recipes"));
     Folders.deleteTree(root.resolve("mirror"));
     List<Path> before = TestCluster.files(root);
@@ -126,7 +126,7 @@ final class DamagedBackupTest {
   @ValueSource(booleans = {false, true})
   void aBackupStoresAgainWhatItFindsDamaged(boolean hasMirror) throws IOException {
     sample.files("docs", "d", 1200, 5);
-    String first = node.run("backup create -o value" + repo);
+    String first = node.run("backup create --no-encryption -o value" + repo);
     Repository repository = repository();
     BackupSummary backup = repository.summary(first);
     SectionIndex volume = repository.openIndex(backup).headers().get(1);
@@ -136,7 +136,7 @@ final class DamagedBackupTest {
       Folders.deleteTree(root.resolve("mirror"));
     }
 
-    Result second = node.attempt("backup create" + repo);
+    Result second = node.attempt("backup create --no-encryption" + repo);
 
     assertThat(second.code()).isZero();
     assertThat(second.err())
@@ -174,9 +174,9 @@ final class DamagedBackupTest {
   @Test
   void aRepairGivesEveryBackupBothCopiesOfItsMetadata() throws IOException {
     node.importFiles("docs", "file", "monday");
-    String old = node.run("backup create -o value" + repo);
+    String old = node.run("backup create --no-encryption -o value" + repo);
     var _ = node.run("volume files rm docs:/file");
-    String last = node.run("backup create -o value" + repo);
+    String last = node.run("backup create --no-encryption -o value" + repo);
     for (Path mirror : TestCluster.files(root.resolve("mirror/meta"))) {
       flip(mirror, 9);
     }
@@ -194,8 +194,8 @@ final class DamagedBackupTest {
 
   @Test
   void aBackupThatAnEarlierVersionHasPrunedDoesNotComeBackFromItsMirror() throws IOException {
-    String pruned = node.run("backup create -o value" + repo);
-    String kept = node.run("backup create -o value" + repo);
+    String pruned = node.run("backup create --no-encryption -o value" + repo);
+    String kept = node.run("backup create --no-encryption -o value" + repo);
     Files.delete(pathOf(repository().summary(pruned).getIndex()));
     Files.delete(root.resolve("backups/" + pruned));
 
@@ -207,13 +207,13 @@ final class DamagedBackupTest {
 
   @Test
   void anUnencryptedRepositoryOpensWithoutItsConfig() throws IOException {
-    String id = node.run("backup create -o value" + repo);
+    String id = node.run("backup create --no-encryption -o value" + repo);
     byte[] config = Files.readAllBytes(root.resolve("config"));
     Folders.deleteTree(root.resolve("mirror"));
     Files.delete(root.resolve("config"));
 
     assertThat(succeeded(offline("backup verify -o value" + repo))).isEqualTo(id);
-    var _ = node.run("backup create" + repo);
+    var _ = node.run("backup create --no-encryption" + repo);
     assertThat(root.resolve("config")).hasBinaryContent(config);
   }
 
@@ -233,7 +233,7 @@ final class DamagedBackupTest {
       sample.key("k" + i % 650, 900);
     }
     sample.deleteKey("k7");
-    BackupSummary backup = summary(node.run("backup create -o value" + repo));
+    BackupSummary backup = summary(node.run("backup create --no-encryption -o value" + repo));
     Folders.deleteTree(root.resolve("mirror"));
     List<SectionIndex> sections = repository().index(backup).getSectionsList();
 
@@ -267,14 +267,14 @@ final class DamagedBackupTest {
       assertThat(List.of("key ", "file ", "blob "))
           .allMatch(kind -> items.keySet().stream().anyMatch(name -> name.startsWith(kind)));
       var _ = fresh.client.keys().put("k1", "the cluster works");
-      var _ = fresh.run("backup create --repo " + directory.resolve("next"));
+      var _ = fresh.run("backup create --no-encryption --repo " + directory.resolve("next"));
     }
   }
 
   @Test
   void anInterruptedRestoreIsContinuedOnlyWithTheSameDamage() throws IOException {
     sample.files("docs", "d", 3, 30_000);
-    BackupSummary backup = summary(node.run("backup create -o value" + repo));
+    BackupSummary backup = summary(node.run("backup create --no-encryption -o value" + repo));
     flip("file docs:/d1");
     Map<String, ByteString> rest = Maps.filterKeys(sample.items, name -> !name.endsWith("d1"));
     String command = "backup restore --volume docs" + repo + " --as ";

@@ -47,7 +47,9 @@ final class GroupedReadsTest {
 
       Files.write(files.get(1), new byte[BYTES]);
       assertThat(stub.readExtents(request.build()).getDataList()).containsExactly(content(0));
-      assertThat(node.attempt("backup create --repo " + directory.resolve("repo")).err())
+      assertThat(
+              node.attempt("backup create --no-encryption --repo " + directory.resolve("repo"))
+                  .err())
           .contains("lost blob mail/k1")
           .doesNotContain("mail/k0", "mail/k2");
 

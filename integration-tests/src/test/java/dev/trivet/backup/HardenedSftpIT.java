@@ -339,11 +339,13 @@ final class HardenedSftpIT {
     try (BackupNode node = new BackupNode(directory.resolve("node"))) {
       node.importFiles("files", "large", BackupNode.text(1, 2_000_000));
       server.keygen(sign + " -V -2d:-1d client.pub");
-      assertThat(node.attempt("backup create" + repo).err()).contains("not valid now");
+      assertThat(node.attempt("backup create --no-encryption" + repo).err())
+          .contains("not valid now");
       server.keygen(sign + " client.pub");
-      assertThat(node.attempt("backup create" + repo).err()).containsOnlyOnce("fsync@openssh.com");
+      assertThat(node.attempt("backup create --no-encryption" + repo).err())
+          .containsOnlyOnce("fsync@openssh.com");
       var _ = node.run("put key value");
-      var _ = node.run("backup create --keep 1" + repo);
+      var _ = node.run("backup create --no-encryption --keep 1" + repo);
 
       List<Path> saved = TestCluster.files(server.home);
       server.start(settings + "-R");
@@ -353,7 +355,7 @@ final class HardenedSftpIT {
       for (String denied : List.of("-R", "-P remove")) {
         assertThat(TestCluster.files(server.home)).isEqualTo(saved);
         server.start(settings + denied);
-        assertThat(node.attempt("backup create" + repo).code()).isPositive();
+        assertThat(node.attempt("backup create --no-encryption" + repo).code()).isPositive();
         assertThat(node.attempt("backup prune --keep-last 1" + repo).code()).isPositive();
       }
     }

@@ -58,7 +58,7 @@ final class IncompleteBackupIT {
     putBlob("saved", 1);
     node.importFiles("db", "dir/large", text(2, SIZE));
     node.importFiles("intact", "dir/small", "small");
-    complete = node.run("backup create -o value" + repo);
+    complete = node.run("backup create --no-encryption -o value" + repo);
     List<Path> before = node.extents();
     // The node can no longer read this extent, but the repository has it.
     for (Path extent : before) {
@@ -81,8 +81,8 @@ final class IncompleteBackupIT {
     }
     putBlob("later", 4);
 
-    assertThat(node.attempt("backup create" + repo).code()).isEqualTo(7);
-    created = node.attempt("backup create -o value --keep-last 1" + repo);
+    assertThat(node.attempt("backup create --no-encryption" + repo).code()).isEqualTo(7);
+    created = node.attempt("backup create --no-encryption -o value --keep-last 1" + repo);
     incomplete = created.out().strip();
     status = node.client.cluster().status().getBackup();
   }
@@ -146,7 +146,12 @@ final class IncompleteBackupIT {
           .containsOnly(entry("dir/large", text(2, SIZE)), entry("dir/small", "small"));
       await()
           .until(
-              () -> fresh.attempt("backup create --repo " + directory.resolve("next")).code() == 0);
+              () ->
+                  fresh
+                          .attempt(
+                              "backup create --no-encryption --repo " + directory.resolve("next"))
+                          .code()
+                      == 0);
     }
   }
 
@@ -165,7 +170,7 @@ final class IncompleteBackupIT {
   void aRepositoryInMemoryGetsAWarning() throws IOException {
     Path memory = Files.createTempDirectory(Path.of("/dev/shm"), "trivet-repo");
     try {
-      assertThat(node.attempt("backup create --repo " + memory).err())
+      assertThat(node.attempt("backup create --no-encryption --repo " + memory).err())
           .contains("warning: " + memory + " is in memory");
     } finally {
       Folders.deleteTree(memory);

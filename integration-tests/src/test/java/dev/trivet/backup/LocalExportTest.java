@@ -79,7 +79,7 @@ final class LocalExportTest {
         sample.key(key, 30);
       }
       sample.deleteKey("deleted");
-      var _ = node.run("backup create" + repo);
+      var _ = node.run("backup create --no-encryption" + repo);
       items = sample.items;
     }
   }

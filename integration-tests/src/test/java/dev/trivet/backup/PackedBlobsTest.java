@@ -55,9 +55,11 @@ final class PackedBlobsTest {
       assertThat(read(blobs, "mail", "k7", BYTES, 1)).isEmpty();
       assertCopiesToAnotherBucket(blobs);
 
-      var _ = node.run("backup create" + repo);
+      var _ = node.run("backup create --no-encryption" + repo);
       Files.write(pack, new byte[(int) Files.size(pack)]);
-      assertThat(node.attempt("backup create --repo " + directory.resolve("late")).err())
+      assertThat(
+              node.attempt("backup create --no-encryption --repo " + directory.resolve("late"))
+                  .err())
           .contains("lost blob mail/k0");
       var _ = node.run("backup restore --bucket mail --as again" + repo);
       assertHoldsAll(blobs, "again");

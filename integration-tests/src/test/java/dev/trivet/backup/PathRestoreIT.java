@@ -72,10 +72,10 @@ final class PathRestoreIT {
     }
     var _ = node.run("volume import db " + BackupNode.tar(directory, entries));
     node.importFiles("changing", "removed", "old");
-    first = node.run("backup create -o value" + repo);
+    first = node.run("backup create --no-encryption -o value" + repo);
     var _ = node.run("volume rm --purge changing");
     node.importFiles("changing", "added", "new");
-    var _ = node.run("backup create" + repo);
+    var _ = node.run("backup create --no-encryption" + repo);
   }
 
   @AfterAll
@@ -101,7 +101,7 @@ final class PathRestoreIT {
     await()
         .until(
             () -> node.client.volumes().get("rolled").getSnapshots().getRollbackGeneration() == 0);
-    var _ = node.run("backup create" + own);
+    var _ = node.run("backup create --no-encryption" + own);
 
     for (String volume : List.of("rolled", "cloned")) {
       Path target = directory.resolve("files-of-" + volume);
@@ -202,7 +202,7 @@ final class PathRestoreIT {
   @Test
   void aDamagedRepositoryLeavesTheFileThatWasToBeReplaced() throws IOException {
     Path damaged = directory.resolve("damaged");
-    var _ = node.run("backup create --repo " + damaged);
+    var _ = node.run("backup create --no-encryption --repo " + damaged);
     // The second extent of the file, which is read after the first has been written.
     for (Path piece : TestCluster.files(damaged.resolve("data"))) {
       if (Files.size(piece) < 2 << 20) {

@@ -88,8 +88,8 @@ final class RestoreDrillIT {
       blobs = cluster.digests("files");
 
       committed = postgres.transactions();
-      String second = cluster.run("backup create -o value " + local);
-      var _ = cluster.run("backup create " + s3.repo("drill"));
+      String second = cluster.run("backup create --no-encryption -o value " + local);
+      var _ = cluster.run("backup create --no-encryption " + s3.repo("drill"));
       await().atMost(PATIENCE).until(() -> postgres.transactions() > committed);
       assertThat(pgbench.isAlive()).as("pgbench ran throughout").isTrue();
       killPrune(cluster, second);
@@ -116,7 +116,7 @@ final class RestoreDrillIT {
 
   /** Returns the data files that the backup had stored. */
   private Map<Path, Object> killBackup(TestCluster cluster) throws Exception {
-    Process backup = cluster.start("backup create --repo-bandwidth 2m " + local);
+    Process backup = cluster.start("backup create --no-encryption --repo-bandwidth 2m " + local);
     await().atMost(PATIENCE).until(() -> !files(directory.resolve("repo/data")).isEmpty());
     backup.destroyForcibly().waitFor();
     assertThat(succeeded(offline("backup ls -o value " + local))).isEmpty();
@@ -125,7 +125,7 @@ final class RestoreDrillIT {
 
   private void backUpWhileTheLeaderDies(TestCluster cluster) throws Exception {
     int before = files(directory.resolve("repo/data")).size();
-    Process backup = cluster.start("backup create --repo-bandwidth 2m " + local);
+    Process backup = cluster.start("backup create --no-encryption --repo-bandwidth 2m " + local);
     await().atMost(PATIENCE).until(() -> files(directory.resolve("repo/data")).size() > before);
     NodeProcess leader = cluster.killLeader();
     assertThat(files(directory.resolve("repo/backups"))).as("killed halfway").isEmpty();

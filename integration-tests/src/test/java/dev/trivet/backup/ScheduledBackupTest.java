@@ -44,14 +44,14 @@ final class ScheduledBackupTest {
     try (EmbeddedSftpServer ssh = new EmbeddedSftpServer(directory.resolve("ssh"));
         BackupNode node = new BackupNode(directory.resolve("node"));
         BackupNode standby = new BackupNode(directory.resolve("standby"))) {
-      String repo =
-          ssh.repo()
-              + " --repo-key-file "
-              + Files.writeString(directory.resolve("key"), "the key of the schedule\n");
-      Options options = CommandLine.populateCommand(new Options(), ("--keep 1" + repo).split(" "));
+      Path key = Files.writeString(directory.resolve("key"), "the key of the schedule\n");
+      String repo = ssh.repo() + " --repo-key-file " + key;
+      // The schedule's command gets the key only as its default.
+      Options options =
+          CommandLine.populateCommand(new Options(), ("--keep 1" + ssh.repo()).split(" "));
       ServiceCommands commands =
           new ServiceCommands(options.repo, options.accessKey, options.output);
-      String scheduled = lineOf(commands.backup("1h", "7d", options.keep));
+      String scheduled = lineOf(commands.backup("1h", "7d", options.keep, () -> key));
       node.importFiles("volume", "file", BackupNode.text(1, 1_500_000));
       var _ = node.run("backup create" + repo);
       assertThat(standby.run(lineOf(commands.standby(options.follow)) + " --once"))

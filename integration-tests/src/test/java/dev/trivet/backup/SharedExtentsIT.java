@@ -43,7 +43,7 @@ final class SharedExtentsIT {
     try (BackupNode node = new BackupNode(directory.resolve("source"))) {
       pack(node);
       node.importFiles("files", "kept", text(100, 200_000), "gone", text(101, 100_000));
-      var _ = node.run("backup create" + repo("repo"));
+      var _ = node.run("backup create --no-encryption" + repo("repo"));
       node.client.blobs().delete("photos", "k3");
       put(node, "k4", 102);
       var _ = node.run("volume files rm files:/gone");
@@ -51,7 +51,7 @@ final class SharedExtentsIT {
       assertThat(contentOf(node.extents())).contains(deleted);
       assertThat(node.run("bucket inspect photos")).containsPattern("dead +" + 2 * SIZE + " bytes");
 
-      var _ = node.run("backup create --keep-last 1" + repo("repo"));
+      var _ = node.run("backup create --no-encryption --keep-last 1" + repo("repo"));
       String saved = savedData("repo");
       var _ = node.run("backup restore --bucket photos --as again" + repo("repo"));
       var _ = node.run("backup restore --volume files --as again" + repo("repo"));
@@ -77,7 +77,7 @@ final class SharedExtentsIT {
       damage(node, text(7, SIZE));
       damage(node, text(101, 100_000));
 
-      Result created = node.attempt("backup create" + repo("repo"));
+      Result created = node.attempt("backup create --no-encryption" + repo("repo"));
       Result scrubbed = node.attempt("scrub start --wait");
 
       assertThat(created.code()).isEqualTo(7);
@@ -94,7 +94,7 @@ final class SharedExtentsIT {
       node.client.blobs().delete("photos", "k7");
       node.client.blobs().delete("again", "k7");
       var _ = node.run("volume files rm files:/lost");
-      var _ = node.run("backup create" + repo("next"));
+      var _ = node.run("backup create --no-encryption" + repo("next"));
 
       assertThat(savedData("next")).contains(text(8, SIZE), text(100, 200_000));
       await().until(() -> node.extents().stream().noneMatch(SharedExtentsIT::isSetAside));
@@ -106,9 +106,9 @@ final class SharedExtentsIT {
   void aPruneThatMeetsADamagedBackupKeepsTheIntactOneAndFails() throws Exception {
     try (BackupNode node = new BackupNode(directory.resolve("source"))) {
       node.client.blobs().createBucket("photos");
-      String intact = node.run("backup create -o value" + repo("repo"));
+      String intact = node.run("backup create --no-encryption -o value" + repo("repo"));
       node.importFiles("files", "large", text(1, 200_000));
-      String damaged = node.run("backup create -o value" + repo("repo"));
+      String damaged = node.run("backup create --no-encryption -o value" + repo("repo"));
       Files.write(TestCluster.files(directory.resolve("repo/packs")).getFirst(), new byte[100]);
 
       Result pruned = TestCluster.offline("backup prune --keep-last 1" + repo("repo"));

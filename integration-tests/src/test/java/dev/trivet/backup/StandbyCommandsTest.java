@@ -47,7 +47,7 @@ final class StandbyCommandsTest {
     primary.importFiles("gone", "file", "text");
     putBlob(2);
     var _ = primary.run("put key first");
-    var _ = primary.run("backup create" + repo);
+    var _ = primary.run("backup create --no-encryption" + repo);
     assertFails(primary.attempt("standby follow" + repo), "only a new, empty cluster");
     assertFails(primary.attempt("standby promote"), "not a standby");
     assertThat(follow()).contains("applied backup");
@@ -69,14 +69,14 @@ final class StandbyCommandsTest {
     putBlob(3);
     var _ = primary.run("volume rm gone");
     var _ = primary.run("put key second");
-    String second = primary.run("backup create -o value --keep 1" + repo);
+    String second = primary.run("backup create --no-encryption -o value --keep 1" + repo);
     assertThat(follow()).containsPattern("sent 19\\d(\\.\\d)? KiB");
     assertSecondBackup();
 
     putBlob(4);
     var _ = primary.run("put key third");
     List<Path> before = TestCluster.files(directory.resolve("repo/packs"));
-    var _ = primary.run("backup create" + repo);
+    var _ = primary.run("backup create --no-encryption" + repo);
     for (Path pack : TestCluster.files(directory.resolve("repo/packs"))) {
       if (!before.contains(pack)) {
         Files.delete(pack);
@@ -104,7 +104,7 @@ final class StandbyCommandsTest {
   void usersAreFollowedButTheStandbyKeepsItsRoot() {
     String asPrimary = enableAuthentication(primary, "primary-password");
     var _ = primary.run("user add app --new-password-file " + password("app-password") + asPrimary);
-    var _ = primary.run("backup create" + repo + asPrimary);
+    var _ = primary.run("backup create --no-encryption" + repo + asPrimary);
     assertFails(standby.attempt("standby follow" + repo), "has authentication on");
     String asStandby = enableAuthentication(standby, "standby-password");
     String asApp = " --user app --password-file " + password("app-password");
@@ -115,7 +115,7 @@ final class StandbyCommandsTest {
     assertFails(standby.attempt("user grant-role app root" + asStandby), "is a standby");
 
     var _ = primary.run("user rm app" + asPrimary);
-    var _ = primary.run("backup create" + repo + asPrimary);
+    var _ = primary.run("backup create --no-encryption" + repo + asPrimary);
     var _ = standby.run("standby follow --once" + repo + asStandby);
     assertFails(standby.attempt("standby status" + asApp), "authentication failed");
   }

@@ -82,13 +82,13 @@ final class StandbyDrillIT {
       postgres.create();
       var _ = postgres.startPgbench();
       await().atMost(PATIENCE).until(() -> postgres.transactions() >= 50);
-      String first = primary.run("backup create -o value" + repo);
+      String first = primary.run("backup create --no-encryption -o value" + repo);
       assertThat(standby.run("standby follow --once -o value" + repo)).isEqualTo(first);
 
       for (int i = 0; i < 8; i++) {
         primary.putBlob("files", "blob-" + i, 1 << 20);
       }
-      var _ = primary.run("backup create" + repo);
+      var _ = primary.run("backup create --no-encryption" + repo);
       killDuringUpdate(standby, repo);
       assertThat(heldBy(standby)).isEqualTo(first);
       assertThat(standby.run("bucket ls -o value")).isEmpty();
@@ -100,7 +100,7 @@ final class StandbyDrillIT {
 
       Process follower = standby.start("standby follow --every 1s" + repo);
       committed = postgres.transactions();
-      String last = primary.run("backup create -o value --keep 1" + repo);
+      String last = primary.run("backup create --no-encryption -o value --keep 1" + repo);
       await().atMost(PATIENCE).until(() -> heldBy(standby).equals(last));
       assertThat(standby.digests("files")).isEqualTo(primary.digests("files"));
       return follower;

@@ -113,7 +113,7 @@ final class ApplicationVerdictTest {
 
   @Test
   void aBackupOnTheNodesOwnServerIsAWarningUnlessItIsCopiedElsewhere() {
-    String backUp = "backup create --repo " + directory.resolve("backups");
+    String backUp = "backup create --no-encryption --repo " + directory.resolve("backups");
 
     run(backUp);
     assertThat(run("cluster status")).contains("The backups are only on the cluster's own servers");

@@ -35,7 +35,7 @@ final class ConsoleStandbyIT {
       cluster.awaitStart("n1");
       try (TrivetClient client = TestClients.connect(List.of(cluster.endpoint()))) {
         // The empty cluster follows its own backup.
-        for (String command : List.of("backup create", "standby follow --once")) {
+        for (String command : List.of("backup create --no-encryption", "standby follow --once")) {
           CommandRun run =
               CommandRun.of(
                   "%s --repo %s/repo --endpoints %s --timeout 60"

@@ -188,7 +188,8 @@ final class ConsoleVerdictIT {
     everybodySays("warning", "The last complete backup is 3 days old, but");
 
     Path file = Files.writeString(directory.resolve("no-directory"), "");
-    assertThat(cluster.run("backup", "create", "--repo=" + file).code()).isNotZero();
+    assertThat(cluster.run("backup", "create", "--no-encryption", "--repo=" + file).code())
+        .isNotZero();
     everybodySays("warning", "The last backup failed, but");
     user.click("See the backups");
     user.sees("The last backup failed (", "no-directory");
@@ -297,7 +298,8 @@ final class ConsoleVerdictIT {
   @Test
   @Order(10)
   void aBackupWithoutTheLostDataIsMarkedAsIncomplete() throws Exception {
-    assertThat(cluster.run("backup", "create", "--repo=" + repository).code()).isEqualTo(7);
+    assertThat(cluster.run("backup", "create", "--no-encryption", "--repo=" + repository).code())
+        .isEqualTo(7);
 
     user.sees("The last backup is incomplete.", "The last backup is incomplete (");
     eventually()
@@ -353,7 +355,8 @@ final class ConsoleVerdictIT {
   }
 
   private String backUp(Path location, String... options) {
-    Stream<String> command = Stream.of("backup", "create", "-o", "value", "--repo=" + location);
+    Stream<String> command =
+        Stream.of("backup", "create", "--no-encryption", "-o", "value", "--repo=" + location);
     return succeeded(cluster.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new)))
         .out()
         .strip();

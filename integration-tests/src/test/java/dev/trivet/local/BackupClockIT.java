@@ -67,7 +67,7 @@ final class BackupClockIT {
     Path file = Files.writeString(directory.resolve("day"), day);
     var _ = run(primary, "volume files cp " + file + " db:/day");
     var _ = run(primary, "put day " + day);
-    return run(primary, "backup create -o value" + repo() + options);
+    return run(primary, "backup create --no-encryption -o value" + repo() + options);
   }
 
   private String restored(LocalCluster primary) throws Exception {

@@ -63,7 +63,9 @@ final class StorageMembersIT {
       assertThatThrownBy(() -> cluster.remove("n4")).hasMessageContaining("cluster drain n4");
       assertThat(putOverHttp(all.endpoints().get(3))).isEqualTo(200);
 
-      run(all.endpoints().get(3), "backup create --repo " + directory.resolve("repo"));
+      run(
+          all.endpoints().get(3),
+          "backup create --no-encryption --repo " + directory.resolve("repo"));
       drainTheLeaderAndCancel(cluster);
       replaceUnderALeaderThatItDoesNotList(cluster, initial);
       healAndReturn(atFourth, initial);

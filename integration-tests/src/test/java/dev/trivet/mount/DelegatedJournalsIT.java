@@ -89,7 +89,7 @@ final class DelegatedJournalsIT {
         logs.forEach(log -> assertContent(log.mount, List.of(log)));
 
         appendToJournals(logs);
-        backup(node, repository, "create");
+        backup(node, repository, "create", "--no-encryption");
         backup(node, repository, "restore", "--volume", VOLUME, "--as", "copy");
         try (SharingMount copy = new SharingMount(node, "copy")) {
           assertContent(copy, logs);

@@ -71,7 +71,7 @@ final class RootsVolumesTest {
     assertThat(run("root", "volume create shop").out()).contains("owner volumes");
     run("root", "volume snapshot create shop monday");
     run("root", "volume clone shop@monday shop-clone");
-    run("root", "backup create" + repository);
+    run("root", "backup create --no-encryption" + repository);
     run("root", "backup restore --volume shop --as shop-restored" + repository);
 
     assertThat(List.of("shop", "shop-clone", "shop-restored")).map(this::error).containsOnly("");

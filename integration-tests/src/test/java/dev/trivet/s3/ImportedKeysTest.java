@@ -41,7 +41,7 @@ final class ImportedKeysTest {
             + directory
             + "/repo --repo-key-file "
             + Files.writeString(directory.resolve("repo.key"), "a key of sixteen characters");
-    node.run(0, "backup create" + repo);
+    node.run(0, "backup create --no-encryption" + repo);
 
     try (InProcessNode other = new InProcessNode(directory.resolve("other"))) {
       other.run(0, "backup restore" + repo);
@@ -54,7 +54,7 @@ final class ImportedKeysTest {
   @Test
   void aPlainBackupDoesNotRevealTheKeyAndImportingItAgainRepairsIt(@TempDir Path directory)
       throws IOException {
-    node.run(0, "backup create --repo " + directory + "/repo");
+    node.run(0, "backup create --no-encryption --repo " + directory + "/repo");
 
     try (InProcessNode other = new InProcessNode(directory.resolve("other"))) {
       assertThat(other.run(0, "backup restore --repo " + directory + "/repo"))

@@ -36,7 +36,7 @@ final class RisingNumbersTest {
       primary.run(0, "bucket create photos --versioning enabled");
       primary.run(0, "bucket events add photos worker");
       primary.run(0, "put key saved");
-      primary.run(0, "backup create" + repo);
+      primary.run(0, "backup create --no-encryption" + repo);
       primary.run(0, "snapshot save " + directory.resolve("keys"));
       primary.putAll("photos", List.of("a", "b", "c"));
       lostEvent = write(primary);

@@ -107,7 +107,7 @@ final class WebhookCommandsTest {
     node.run(0, "bucket create photos");
     node.run(0, "bucket events add photos saved");
     node.putAll("photos", List.of("before"));
-    node.run(0, "backup create " + repository);
+    node.run(0, "backup create --no-encryption " + repository);
 
     try (InProcessNode restored = new InProcessNode(directory.resolve("second"))) {
       restored.run(0, "backup restore " + repository);

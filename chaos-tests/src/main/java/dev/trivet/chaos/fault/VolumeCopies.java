@@ -69,13 +69,13 @@ final class VolumeCopies {
     try (TrivetClient client = connect(scene)) {
       scene.volumeOwners().forEach(VolumeOwner::slowDown);
       // The second backup starts faster, and is incremental.
-      var _ = runBackupCommand(scene, repository, "create");
+      var _ = runBackupCommand(scene, repository, "create", "--no-encryption");
       // A backup closes the journals, and further commits open them again.
       for (VolumeOwner owner : scene.volumeOwners()) {
         owner.awaitProgress();
       }
       List<Source> sources = expectCopies(scene);
-      String id = runBackupCommand(scene, repository, "create", "-o", "value");
+      String id = runBackupCommand(scene, repository, "create", "--no-encryption", "-o", "value");
       scene.volumeOwners().forEach(VolumeOwner::slowDown);
       for (Source source : sources) {
         String copy = source.volume() + "-" + name;

@@ -58,6 +58,14 @@ public final class BackupTransfer {
   /** Each attempt leaves out the damage that the earlier ones have found. */
   private static final int MAX_ATTEMPTS = 3;
 
+  /**
+   * What the user says about a repository.
+   *
+   * @param isOffsite it outlives the cluster's servers, wherever it seems to be
+   * @param mayBePlain it needs no encryption
+   */
+  public record Choices(boolean isOffsite, boolean mayBePlain) {}
+
   private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {
     long offset() {
       return (long) number * StoredFile.PIECE_BYTES;
@@ -105,25 +113,29 @@ public final class BackupTransfer {
   }
 
   /**
-   * Creates the repository if there is none. A failure to open it also counts as a failed backup.
+   * Creates the repository if there is none, also without a key. A failure to open it counts as a
+   * failed backup.
    */
   public static BackupSummary run(
       TrivetClient client, Storage storage, Repository.Options options) {
     return run(
-        client, storage, options, /* isOffsite= */ false, _ -> Definitions.getDefaultInstance());
+        client,
+        storage,
+        options,
+        new Choices(/* isOffsite= */ false, /* mayBePlain= */ true),
+        _ -> Definitions.getDefaultInstance());
   }
 
   /**
-   * The same, with a statement for the verdict, and with definitions.
+   * The same, with the user's choices, and with definitions.
    *
-   * @param isOffsite the repository outlives the cluster's servers, wherever it seems to be
    * @param definitions reads what the backup holds besides the data
    */
   public static BackupSummary run(
       TrivetClient client,
       Storage storage,
       Repository.Options options,
-      boolean isOffsite,
+      Choices choices,
       Function<Repository, Definitions> definitions) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
     ClusterStatusResponse cluster = client.cluster().status();
@@ -132,12 +144,18 @@ public final class BackupTransfer {
         calls,
         options.progress(),
         () -> {
+          if (options.passphrase() == null
+              && !choices.mayBePlain()
+              && !Repository.existsIn(storage)) {
+            throw ErrorCode.INVALID_ARGUMENT.exception(
+                "a new repository needs a key: make one with 'head -c 32 /dev/urandom | base64 >backup.key',"
+                    + " keep a copy elsewhere, and give it with --repo-key-file; or add --no-encryption");
+          }
           Repository repository =
               Repository.openOrCreateFor(storage, options, cluster.getFeatureLevel());
           BackupSummary backup =
               transfer(calls, repository, cluster, definitions.apply(repository));
-          new HistoryReport(client, repository)
-              .added(backup, options.passphrase() != null, isOffsite);
+          new HistoryReport(client, repository).added(backup, choices);
           return backup;
         });
   }

@@ -27,6 +27,7 @@ public final class HistoryReport {
   private static final int FEATURE_LEVEL = 3;
   private static final int SITE_LEVEL = 8;
   private static final int STACKS_LEVEL = 9;
+  private static final int CHOICE_LEVEL = 10;
 
   /** Even with the longest names, these fit into the 32 KiB of a record. */
   private static final int MAX_SECTIONS = 100;
@@ -44,20 +45,19 @@ public final class HistoryReport {
   /**
    * Adds a new backup, and removes those that were pruned without a report to the cluster. A
    * failure is only a note, because the backup exists.
-   *
-   * @param isOffsite the user says that the repository outlives the cluster's servers
    */
-  void added(BackupSummary backup, boolean isEncrypted, boolean isOffsite) {
+  void added(BackupSummary backup, BackupTransfer.Choices choices) {
     try {
       ClusterStatusResponse status = client.cluster().status();
-      BackupRecord.Builder record = recordOf(backup).setIsEncrypted(isEncrypted);
+      BackupRecord.Builder record = recordOf(backup).setIsEncrypted(repository.isEncrypted());
       if (status.getFeatureLevel() >= SITE_LEVEL) {
         record.setSite(
-            isOffsite
+            choices.isOffsite()
                 ? BackupRecord.Site.ELSEWHERE
                 : RepositorySite.of(storage, status.getMembersList()));
       }
       record.setLacksStacks(backup.getLacksStacks() && status.getFeatureLevel() >= STACKS_LEVEL);
+      record.setIsPlainByChoice(choices.mayBePlain() && status.getFeatureLevel() >= CHOICE_LEVEL);
       send(status, record.build(), Set.of());
     } catch (TrivetException e) {
       repository

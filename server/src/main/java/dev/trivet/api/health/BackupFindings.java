@@ -12,6 +12,7 @@ import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.state.backup.BackupHistory;
 import dev.trivet.state.backup.BackupRuns;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Rows;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,5 +129,21 @@ final class BackupFindings {
                 last.getIsEncrypted()
                     ? "fix the problem that the backup's output or 'docker service logs trivet-backups' names, and back up again"
                     : "back up to a repository with a key (--repo-key-file), or add --stacks-from none"));
+  }
+
+  /** Below level 10 the cluster cannot record that the user wants no encryption. */
+  static Optional<Finding> ofEncryption(Rows rows) {
+    BackupRecord last =
+        BackupHistory.find(rows, BackupRuns.status(rows).getLastSuccess().getBackupId());
+    return last == null
+            || last.getIsEncrypted()
+            || last.getIsPlainByChoice()
+            || FeatureLevel.in(rows) < FeatureLevel.VERSION_0_7
+        ? Optional.empty()
+        : Optional.of(
+            warning(
+                Kind.BACKUP_UNENCRYPTED,
+                "The last backup is not encrypted",
+                "back up to a new repository, which gets a key; if this one is to stay, add --no-encryption to the command"));
   }
 }

@@ -48,6 +48,7 @@ public final class StateFindings {
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {
       BackupFindings.ofStacks(rows).ifPresent(findings::add);
+      BackupFindings.ofEncryption(rows).ifPresent(findings::add);
       BackupSites.finding(rows).ifPresent(findings::add);
     }
     return findings;

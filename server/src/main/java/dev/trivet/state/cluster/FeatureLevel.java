@@ -72,6 +72,9 @@ public final class FeatureLevel {
     if (command.getUpdateVolume().hasStackOptions()) {
       return VERSION_0_7;
     }
+    if (command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()) {
+      return VERSION_0_7;
+    }
     if (command.getStandby().getBegin().getLogIndex() != 0
         || command.getBackupRun().getHistory().getAdded().getLacksStacks()
         || ServerReports.concernsFailover(command.getServerReport())) {

@@ -1,5 +1,6 @@
 package dev.trivet.chaos.internal.week;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -78,15 +79,19 @@ final class Restores {
         new Copy(
             lab.type(
                 provider.healthyServer(),
-                "trivet backup create -o value %s 2>backup.log || { cat backup.log; false; }"
-                    .formatted(repository())),
+                "echo the-key-of-this-week >%s; trivet backup create -o value %s 2>backup.log || { cat backup.log; false; }"
+                    .formatted(keyFile(), repository())),
             began);
     backup = copy;
     return copy;
   }
 
   private String repository() {
-    return "--repo " + lab.directory.resolve("backups");
+    return "--repo " + lab.directory.resolve("backups") + " --repo-key-file " + keyFile();
+  }
+
+  private Path keyFile() {
+    return lab.directory.resolve("backup.key");
   }
 
   private void restore(App app, boolean isFromBackup) {

@@ -83,11 +83,25 @@ public final class Repository {
     if (file == null) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("no backup repository at " + storage.location());
     }
-    RepositoryConfig config =
-        parse(
-            RepositoryConfig.parser(), ConfigFile.NAME, Envelope.PLAIN.open(ConfigFile.NAME, file));
+    RepositoryConfig config = configOf(file);
     return new Repository(
         storage, new Envelope(RepositoryKey.of(config, options.passphrase())), options, file);
+  }
+
+  /** Whether the storage has a repository, or the remains of one. */
+  public static boolean existsIn(Storage storage) {
+    return ConfigFile.isOfRepository(storage);
+  }
+
+  /** Whether the storage has a repository that needs no key. */
+  public static boolean isPlainIn(Storage storage, Progress progress) {
+    byte[] file = ConfigFile.read(storage, progress);
+    return file != null && configOf(file).getSalt().isEmpty();
+  }
+
+  private static RepositoryConfig configOf(byte[] file) {
+    return parse(
+        RepositoryConfig.parser(), ConfigFile.NAME, Envelope.PLAIN.open(ConfigFile.NAME, file));
   }
 
   /** Opens a repository, and creates it first if there is none. */

@@ -73,6 +73,9 @@ final class BackupCreateCommand implements Callable<Integer> {
   @Option(names = "--offsite", description = "The repository outlives the cluster's servers.")
   private boolean isOffsite;
 
+  @Option(names = "--no-encryption", description = "Allow a repository without a key.")
+  private boolean mayBePlain;
+
   @Override
   public Integer call() throws InterruptedException {
     Retention retention = keep.retention();
@@ -149,7 +152,7 @@ final class BackupCreateCommand implements Callable<Integer> {
               client,
               storage,
               repo.options(progress),
-              isOffsite,
+              new BackupTransfer.Choices(isOffsite, mayBePlain),
               repository -> definitions.read(client, connection.endpoints(), repository));
     }
     output.show(

@@ -8,6 +8,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.internal.ClientConfiguration;
+import dev.trivet.swarm.internal.Secrets;
 import dev.trivet.swarm.internal.operations.ScheduledRepository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,6 +45,29 @@ final class RecoveryFiles {
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception("cannot write " + path + ": " + FileErrors.reason(e), e);
     }
+  }
+
+  /**
+   * A file with the key for a repository whose user names none. It never replaces one, which may be
+   * the only copy of a key.
+   *
+   * @param scheduled the key of the present schedule; empty for none
+   */
+  static Path keyFileIn(Path directory, String scheduled) {
+    Path first = directory.toAbsolutePath().resolve("backup.key");
+    Path file = first;
+    try {
+      for (int number = 1; Files.exists(file); number++) {
+        if (scheduled.isEmpty() || InputText.trim(InputText.read(file)).equals(scheduled)) {
+          return file;
+        }
+        file = Path.of(first + "." + number);
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot read " + file + ": " + FileErrors.reason(e), e);
+    }
+    return ClientConfiguration.writePrivate(
+        file, (scheduled.isEmpty() ? Secrets.randomText() : scheduled) + "\n");
   }
 
   private static boolean isCoveredBy(Path path, RecoveryFile next) {

@@ -17,6 +17,7 @@ import dev.trivet.swarm.internal.RepositoryServices;
 import dev.trivet.swarm.internal.RepositoryServices.Kind;
 import dev.trivet.swarm.internal.SwarmSession;
 import dev.trivet.swarm.internal.operations.RepositorySetup;
+import dev.trivet.swarm.internal.operations.ScheduledRepository;
 import dev.trivet.swarm.internal.restore.RecoverySecrets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     this.kind = kind;
   }
 
-  abstract ServiceCommand command(ServiceCommands factory);
+  abstract ServiceCommand command(ServiceCommands factory, SwarmSession session);
 
   /** Whether the service is to stay as it is. */
   boolean keepsService() {
@@ -69,7 +70,8 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       if (removes) {
         setup.remove();
       } else if (!keepsService()) {
-        ServiceCommand command = command(new ServiceCommands(repo, accessKey, output));
+        ServiceCommand command =
+            command(new ServiceCommands(repo, accessKey, output), session.internal());
         setup.start(command.arguments(), command.files());
       }
       file = removes ? null : writeRecoveryFile(session.internal());
@@ -107,6 +109,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       footer = {
         "",
         "The first backup starts at once. To change the schedule, run it again with all options.",
+        "Without --repo-key-file, it keeps the schedule's key, or makes one as backup.key.",
         "It writes trivet-recovery.json to the client directory: keep a copy of that elsewhere.",
         "Example: trivet swarm backup --every 1h --keep-hourly 24 --keep-daily 7"
       })
@@ -136,6 +139,9 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
         description = "Only write the recovery file again, as after a new swarm secret.")
     private boolean onlyWritesFile;
 
+    @Option(names = "--no-encryption", description = "Make no key if none is given.")
+    private boolean mayBePlain;
+
     Backup() {
       super(Kind.BACKUP);
     }
@@ -145,13 +151,23 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       return onlyWritesFile;
     }
 
+    private static Path defaultKey(SwarmSession session) {
+      String scheduled =
+          ScheduledRepository.read(session)
+              .map(old -> old.files().getOrDefault("repo-key-file", ""))
+              .orElse("");
+      Path file = RecoveryFiles.keyFileIn(session.options().clientDirectory(), scheduled);
+      session.progress().say("use the key in " + file);
+      return file;
+    }
+
     @Override
     Path writeRecoveryFile(SwarmSession session) {
       RecoveryFile.Builder content = new RecoverySecrets(session).collect();
       if (!content.containsBackupFiles("repo-key-file")) {
         session
             .progress()
-            .say("warning: without --repo-key-file, backups lack stacks and webhooks");
+            .say("warning: the repository has no key, so backups lack stacks and webhooks");
       }
       Path file = session.options().clientDirectory().toAbsolutePath().resolve(RecoveryFiles.NAME);
       RecoveryFiles.write(file, content, session.progress()::say);
@@ -159,8 +175,9 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     }
 
     @Override
-    ServiceCommand command(ServiceCommands factory) {
-      ServiceCommand command = factory.backup(every, verifyEvery, keep);
+    ServiceCommand command(ServiceCommands factory, SwarmSession session) {
+      ServiceCommand command =
+          factory.backup(every, verifyEvery, keep, mayBePlain ? null : () -> defaultKey(session));
       // Only an encrypted repository gets the stacks.
       if (omitsStacks || !command.files().containsKey("repo-key-file")) {
         return command;
@@ -187,7 +204,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     }
 
     @Override
-    ServiceCommand command(ServiceCommands factory) {
+    ServiceCommand command(ServiceCommands factory, SwarmSession session) {
       return factory.standby(follow);
     }
   }

@@ -41,6 +41,18 @@ final class RecoveryFilesTest {
   }
 
   @Test
+  void aKeyIsMadeOnceAndTheSchedulesKeyIsPreferred(@TempDir Path client) throws IOException {
+    Path made = RecoveryFiles.keyFileIn(client, "");
+    String key = Files.readString(made).strip();
+
+    assertThat(key).hasSize(48);
+    assertThat(RecoveryFiles.keyFileIn(client, "")).isEqualTo(made);
+    assertThat(RecoveryFiles.keyFileIn(client, key)).isEqualTo(made);
+    assertThat(RecoveryFiles.keyFileIn(client, "another key")).hasContent("another key");
+    assertThat(made).hasContent(key);
+  }
+
+  @Test
   void aFileOfFormatOneIsReadAlsoAfterAnEditorHasSavedIt() throws IOException {
     Files.writeString(
         path,

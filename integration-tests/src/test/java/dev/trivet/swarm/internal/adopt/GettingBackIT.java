@@ -185,7 +185,11 @@ final class GettingBackIT {
         """);
     String create = "trivet backup create --stacks-from unix:///run/docker.sock --repo ";
 
-    assertThat(shell("env -u TRIVET_REPO_KEY_FILE " + create + "open; ! grep -ra c_app open"))
+    assertThat(
+            shell(
+                "env -u TRIVET_REPO_KEY_FILE "
+                    + create
+                    + "open --no-encryption; ! grep -ra c_app open"))
         .contains("gets no stacks and no webhooks");
     assertThat(shell(create + "c")).contains("lacks these swarm secrets", "c-password");
     assertThat(shell("trivet backup create --stacks-from unix:///srv/none --repo c"))

@@ -84,6 +84,15 @@ public final class RepositoryOptions {
     return !InputText.trim(location).isEmpty();
   }
 
+  public boolean hasKey() {
+    return keyFile != null;
+  }
+
+  /** Takes this file as if it had been given. */
+  public void useKeyFile(Path file) {
+    keyFile = file;
+  }
+
   /** The caller closes it. */
   public Storage storage(S3KeyOptions accessKey) {
     String text = InputText.trim(location);
