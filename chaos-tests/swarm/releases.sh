@@ -128,11 +128,19 @@ test_upgrade_020() {
 test_upgrade_030() { upgrade_behind_firewall d611d8b1 trivet:0.3.0; }
 test_upgrade_040() { upgrade_behind_firewall 0dea66f9 trivet:0.4.0; }
 test_upgrade_050() { upgrade_behind_firewall 1d047b93 trivet:0.5.0; }
-test_upgrade_060() { upgrade_behind_firewall 2d0479d5 trivet:0.6.0; }
-upgrade_behind_firewall() { # upgrade_behind_firewall COMMIT IMAGE
+test_upgrade_060() { upgrade_behind_firewall 2d0479d5 trivet:0.6.0 refuses_second_writer; }
+refuses_second_writer() {
+  local mount=src=twice,dst=/data,volume-driver=trivet
+  on 1 service create --quiet --no-resolve-image --name twice --replicas 2 --constraint node.hostname==n1 --endpoint-mode dnsrr \
+    --mount $mount --stop-signal KILL --entrypoint /bin/busybox "$(image_id trivet:0.6.0)" sleep 1d >/dev/null
+  refuses 'twice has 2 replicas on twice' upgrade --image "$image"
+  on 1 service rm twice >/dev/null
+}
+upgrade_behind_firewall() { # upgrade_behind_firewall COMMIT IMAGE [CHECK_BEFORE]
   load_release "$1" "$2"
   watch_public_side
   shell_on 1 <<<"install $released/deploy/host/trivet /usr/local/bin; trivet swarm install --firewall ${addresses[*]}"
+  ${3:-}
   ensure_postgres
   start_commits
   upgrade_as_printed

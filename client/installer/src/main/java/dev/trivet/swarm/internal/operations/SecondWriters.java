@@ -24,10 +24,10 @@ public final class SecondWriters {
     List<String> found = find(services, volumes);
     if (!found.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
-          ("nothing was changed, because this version lets only one container write to an exclusive volume:%n%s%n"
-                  + "Give a database one replica and the order stop-first. Mount the volume read-only in other"
+          ("nothing was changed, because this version lets only one container write to an exclusive volume, but %s."
+                  + " Give a database one replica and the order stop-first. Mount the volume read-only in other"
                   + " services, or if they must write together, run 'trivet volume update NAME --shared'")
-              .formatted(found.stream().map("  "::concat).collect(Collectors.joining("\n"))));
+              .formatted(String.join(", and ", found)));
     }
   }
 
