@@ -239,6 +239,17 @@ final class ServiceCheckTest {
     assertQuiet(State.SURVIVES);
   }
 
+  @Test
+  void aServiceOnOneServerCannotHaveTwoWritersEither() {
+    Json web = swarm.deploy("web", ON_TRIVET);
+    web.child("TaskTemplate", "Placement").put("Constraints", List.of("node.hostname == host1"));
+    web.child("Mode", "Replicated").put("Replicas", 2);
+
+    assertThat(check().getServices(0).getCausesList())
+        .map(Cause::getKind)
+        .contains(Kind.EXCLUSIVE_VOLUME);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"UpdateConfig", "RollbackConfig"})
   void anExclusiveVolumeNeedsStopFirst(String config) {

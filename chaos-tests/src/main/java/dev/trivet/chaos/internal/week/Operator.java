@@ -186,17 +186,10 @@ final class Operator {
     type(
         "[ $(%s) != %d ] || docker service rollback --detach %s"
             .formatted(version, deployed.current.version(), app.service()));
-    // If the driver has ended the update, it also completes the rollback.
-    type(
-        "for i in $(seq 20); do [ $(%s) != %d ] || break; sleep 1; done"
-            .formatted(version, before.version()));
     deployed.updatedMillis = lab.now();
-    if (type(version).equals(Integer.toString(before.version()))) {
-      setCurrent(before);
-    } else {
-      lab.comment("the rollback has not reached the version before");
-      deploy(before, "");
-    }
+    // If a driver had ended the update, it completes the rollback.
+    type("[ $(%s) = %d ]".formatted(version, before.version()));
+    setCurrent(before);
   }
 
   void scale(App app, int replicas) {

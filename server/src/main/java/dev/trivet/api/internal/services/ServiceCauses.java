@@ -121,11 +121,16 @@ final class ServiceCauses {
 
   /** The only rule on who may use a volume that has one mount at a time. */
   private void checkExclusive(Mount mount, String name) {
-    // Containers on one server share its mount.
-    if (facts.usersOf(name).stream().allMatch(facts::isPinned)) {
+    // Readers can join the one writer on its server.
+    boolean isOnOneServer = facts.usersOf(name).stream().allMatch(facts::isPinned);
+    if (isOnOneServer && mount.getIsReadOnly()) {
       return;
     }
-    String exclusive = "only one server at a time can mount its volume " + name;
+    String exclusive =
+        (isOnOneServer
+                ? "only one container at a time can write to its volume "
+                : "only one server at a time can mount its volume ")
+            + name;
     String share =
         ", or if this is no database, run 'trivet volume update %s --shared'".formatted(name);
     int tasks = service.getIsGlobal() ? servers.size() : service.getReplicas();
@@ -141,6 +146,7 @@ final class ServiceCauses {
     }
     facts.usersOf(name).stream()
         .filter(other -> !other.getId().equals(service.getId()))
+        .filter(other -> !isOnOneServer || writes(other, name))
         .findFirst()
         .ifPresent(
             other ->
@@ -154,6 +160,11 @@ final class ServiceCauses {
           "its updates start the new container first, but " + exclusive,
           "set the order of update_config and rollback_config to stop-first");
     }
+  }
+
+  private boolean writes(ServiceSpec user, String name) {
+    return user.getMountsList().stream()
+        .anyMatch(mount -> !mount.getIsReadOnly() && facts.namesOf(user, mount).contains(name));
   }
 
   private void checkSpares(String name, int tasks) {
