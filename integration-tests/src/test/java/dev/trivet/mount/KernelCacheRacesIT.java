@@ -226,21 +226,9 @@ final class KernelCacheRacesIT extends KernelMounts {
   }
 
   @Test
-  void aRewriteTakesOneCommitAndKeepsNothingOfTheOldContent() throws Exception {
+  void aRewriteKeepsNothingOfTheOldContent() throws Exception {
     mounts =
         mountFilled(Sharing.SHARING_STRICT, "open('f', 'w').write('x' * 9)", RequestObserver.NONE);
-    FaultyChannel writer = mounts.getFirst().channel();
-    writer.forgetCalls();
-    String rewrite =
-        """
-        for n in range(10): (a / 'f').write_text(str(n))
-        print((b / 'f').read_text())
-        """;
-
-    assertThat(runOnAll(rewrite)).isEqualTo("9");
-    // The periodic write-back can part a truncation from its writes if the machine stalls.
-    assertThat(writer.mutations()).hasSizeBetween(10, 12);
-
     String variants =
         """
         def empty(change, flags=os.O_RDWR | os.O_TRUNC):
@@ -262,6 +250,27 @@ final class KernelCacheRacesIT extends KernelMounts {
     assertThat(runOnAll(variants).lines())
         .containsExactly(
             " 0", " 0", "..hole 6", "a..b 4", "a.. 3", "2 1", "end 3", "yyyyyyyyy 9437184");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void aTruncationThatHasReturnedRemovesNoLaterWriteOfAnotherMount(Sharing mode) throws Exception {
+    mounts = mountFilled(mode, "open('log', 'w').close()", RequestObserver.NONE);
+    String script =
+        """
+        def append(fd, line):
+          fcntl.flock(fd, fcntl.LOCK_EX); os.write(fd, line); os.fsync(fd); os.close(fd)
+        seen = set()
+        for old in 'old', '', 'old', '':
+          (a / 'log').write_text(old); (b / 'log').read_text()
+          first = os.open(a / 'log', os.O_WRONLY | os.O_APPEND | os.O_TRUNC)
+          append(os.open(b / 'log', os.O_WRONLY | os.O_APPEND), b'b')
+          append(first, b'a')
+          seen.add((c / 'log').read_text())
+        print(seen)
+        """;
+
+    assertThat(runOnAll(script)).isEqualTo("{'ba'}");
   }
 
   @ParameterizedTest

@@ -253,7 +253,7 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     files.open(inode);
     try {
       return flags.truncates()
-          ? emptyOpenFile(SetAttributes.newBuilder().setInode(inode).setSizeBytes(0).build())
+          ? setAttributes(SetAttributes.newBuilder().setInode(inode).setSizeBytes(0).build())
           : file;
     } catch (RuntimeException e) {
       close(inode);
@@ -451,14 +451,6 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
         && attributes(inode).getSizeBytes() == 0) {
       sharing.awaitFirstContent(inode);
     }
-  }
-
-  @Override
-  public Attributes emptyOpenFile(SetAttributes change) {
-    OpenFile file = files.find(change.getInode());
-    return file != null && cache.run(() -> file.bufferEmptying(change))
-        ? attributes(change.getInode())
-        : setAttributes(change);
   }
 
   @Override

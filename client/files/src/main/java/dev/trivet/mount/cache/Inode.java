@@ -50,9 +50,6 @@ public final class Inode extends Cached {
 
   private long bufferedNanos;
 
-  /** Whether the buffered change begins with a truncation to zero. */
-  private boolean isEmptied;
-
   Inode(Attributes attributes) {
     this.number = attributes.getInode();
     this.attributes = attributes;
@@ -82,8 +79,8 @@ public final class Inode extends Cached {
     if (uncommittedBytes == 0 && bufferedChange == null) {
       return attributes;
     }
-    long size = Math.max(isEmptied ? 0 : attributes.getSizeBytes(), bufferedEnd) + appendedBytes;
-    long stored = isEmptied ? 0 : attributes.getStoredBytes();
+    long size = Math.max(attributes.getSizeBytes(), bufferedEnd) + appendedBytes;
+    long stored = attributes.getStoredBytes();
     Attributes.Builder visible =
         attributes.toBuilder()
             .setSizeBytes(size)
@@ -140,15 +137,6 @@ public final class Inode extends Cached {
 
   public @Nullable SetAttributes bufferedChange() {
     return bufferedChange;
-  }
-
-  /** Hides the stored content, while there is a {@link #bufferedChange}. */
-  public void setEmptied(boolean isEmptied) {
-    this.isEmptied = isEmptied;
-  }
-
-  public boolean isEmptied() {
-    return isEmptied;
   }
 
   public boolean isDirectory() {

@@ -89,16 +89,6 @@ public interface FileSystem {
   /** A new size or modification time is ordered after all earlier writes. */
   Attributes setAttributes(SetAttributes change);
 
-  /**
-   * Truncates an open file to zero, for O_TRUNC and ftruncate. Like a write, that may reach other
-   * mounts later, together with the new content.
-   *
-   * @param change sets nothing but the size
-   */
-  default Attributes emptyOpenFile(SetAttributes change) {
-    return setAttributes(change);
-  }
-
   Xattrs xattrs(long inode);
 
   /** Creates or replaces an attribute other than the access ACL. */

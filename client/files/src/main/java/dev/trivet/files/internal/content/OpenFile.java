@@ -16,7 +16,6 @@ import dev.trivet.mount.writeback.BufferedFile;
 import dev.trivet.mount.writeback.FileBuffer;
 import dev.trivet.mount.writeback.FileBuffer.Layer;
 import dev.trivet.posix.FileLimits;
-import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -121,9 +120,7 @@ public final class OpenFile extends BufferedFile {
     if (appends && !changes.status().getIsDelegated()) {
       return false;
     }
-    // The old content would show through a hole.
-    boolean leavesHole = inode.isEmptied() && offset > buffer.unjournaledEnd();
-    if (leavesHole || (appends != isAppending && !isClean())) {
+    if (appends != isAppending && !isClean()) {
       throw MetadataCache.retryAfter(this::commit);
     }
     isAppending = appends;
@@ -194,26 +191,6 @@ public final class OpenFile extends BufferedFile {
   }
 
   /**
-   * Buffers a truncation to zero, so that it shares the command of the writes that follow. Returns
-   * false if the file is owned or has uncommitted data. Must be called inside a run of the cache.
-   */
-  public boolean bufferEmptying(SetAttributes change) {
-    if (handles == 0 || mayAccept() || !isClean() || discardingTruncations > 0) {
-      return false;
-    }
-    Attributes stored = cache.inode(number()).attributes();
-    InodeRules.requireChangeable(stored, change);
-    if (stored.getReservedEnd() != 0) {
-      return false;
-    }
-    isAppending = false;
-    proposals.emptied(changes.now());
-    buffer.markAttributes();
-    report();
-    return true;
-  }
-
-  /**
    * Proposes the buffered writes and a later operation as one entry, if they need no upload and no
    * other writes are on their way. Must be called inside a run of the cache.
    *
@@ -249,7 +226,7 @@ public final class OpenFile extends BufferedFile {
 
   private FilePart part(long offset, int length) {
     Inode current = cache.inode(number());
-    long storedSize = current.isEmptied() ? 0 : current.attributes().getSizeBytes();
+    long storedSize = current.attributes().getSizeBytes();
     if (isAppending && !isJournaled()) {
       return new FilePart(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
     }

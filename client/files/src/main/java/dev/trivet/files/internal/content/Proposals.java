@@ -59,12 +59,6 @@ final class Proposals {
     }
   }
 
-  /** The next layer is to replace all content. */
-  void emptied(long now) {
-    written(now, /* isOwned= */ false);
-    inode.setEmptied(true);
-  }
-
   /** Returns false if the file is not new. The change must have explicit times. */
   boolean tryBuffer(SetAttributes change, long now) {
     if (isNew) {
@@ -82,10 +76,7 @@ final class Proposals {
         : change.toBuilder();
   }
 
-  /**
-   * The operations for the next layer. A write must be the first, so a buffered truncation follows
-   * it, and cuts off the old content at the layer's end.
-   */
+  /** The operations for the next layer. A write must be the first. */
   List<Operation> operations(FileBuffer.Layer layer, boolean isAppend) {
     boolean hasData = layer.payload != null;
     isNew = false;
@@ -96,11 +87,7 @@ final class Proposals {
           next.setWrite(Write.newBuilder().setInode(inode.number()).setAppend(isAppend)).build());
     }
     SetAttributes.Builder change = buffered();
-    if (inode.isEmptied()) {
-      change.setSizeBytes(layer.end());
-    }
     if (hasAttributes
-        || inode.isEmptied()
         || !hasData
         || (change.hasModifyTimeNanos() && change.getModifyTimeNanos() != changedNanos)) {
       operations.add(next.setSetAttributes(change).build());
@@ -128,7 +115,6 @@ final class Proposals {
 
   void discard() {
     hasAttributes = false;
-    inode.setEmptied(false);
     inode.setBufferedChange(null, 0);
   }
 

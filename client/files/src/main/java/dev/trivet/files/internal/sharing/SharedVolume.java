@@ -208,7 +208,7 @@ public final class SharedVolume {
     return parts.leases().outdatedFor(isMeant);
   }
 
-  /** Whether another mount has just created a file, and has not changed it since. */
+  /** Whether another mount has just created or emptied a file, and has not written it since. */
   public boolean mayBeUnwritten(long inode) {
     follower.awaitListener();
     return unwritten.waitFor(inode).isPositive();

@@ -9,7 +9,7 @@ import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 
 /**
- * The inodes to which another mount has just given a new name, and which have not changed since.
+ * The inodes that another mount has just created or may have emptied, and has not written since.
  *
  * <p>On a disk, a file that is written at once is empty for microseconds, and many programs rely on
  * that. Here the content takes a commit of its own, so a reader waits briefly for it. Thread-safe.
@@ -22,8 +22,8 @@ final class UnwrittenFiles {
 
   private final LongSupplier nanoTime;
 
-  /** When each got its name; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Long> namedNanos = new LinkedHashMap<>();
+  /** When each was created or changed; oldest first. */
+  @GuardedBy("this") private final SequencedMap<Long, Long> sinceNanos = new LinkedHashMap<>();
 
   UnwrittenFiles(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -31,23 +31,28 @@ final class UnwrittenFiles {
 
   /** Gets each change of any mount, after all caches. */
   synchronized void observe(VolumeChange change) {
-    change.getInodesList().forEach(namedNanos::remove);
+    change.getInodesList().forEach(sinceNanos::remove);
     // A rename has two names.
     if (!change.getIsOwn() && change.getNamesCount() == 1) {
       NameChange name = change.getNames(0);
       if (name.getInode() != 0) {
-        namedNanos.putLast(name.getInode(), nanoTime.getAsLong());
+        sinceNanos.putLast(name.getInode(), nanoTime.getAsLong());
       }
     }
-    if (namedNanos.size() > MAX_FILES) {
-      namedNanos.pollFirstEntry();
+    if (!change.getIsOwn() && change.getNamesCount() == 0 && change.getOfferedCount() == 0) {
+      // The feed does not tell a truncation from other changes of attributes.
+      change.getInodesList().forEach(inode -> sinceNanos.putLast(inode, nanoTime.getAsLong()));
+      change.getWrittenList().forEach(sinceNanos::remove);
+    }
+    while (sinceNanos.size() > MAX_FILES) {
+      sinceNanos.pollFirstEntry();
     }
   }
 
   /** How much longer a reader of an empty file should wait; zero if not at all. */
   synchronized Duration waitFor(long inode) {
-    Long named = namedNanos.get(inode);
-    long leftNanos = named == null ? 0 : WAIT.toNanos() - (nanoTime.getAsLong() - named);
+    Long since = sinceNanos.get(inode);
+    long leftNanos = since == null ? 0 : WAIT.toNanos() - (nanoTime.getAsLong() - since);
     return Duration.ofNanos(Math.max(0, leftNanos));
   }
 }

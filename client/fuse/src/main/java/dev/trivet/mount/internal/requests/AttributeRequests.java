@@ -19,7 +19,6 @@ final class AttributeRequests {
   private static final int FATTR_SIZE = 1 << 3;
   private static final int FATTR_ATIME = 1 << 4;
   private static final int FATTR_MTIME = 1 << 5;
-  private static final int FATTR_FH = 1 << 6;
   private static final int FATTR_ATIME_NOW = 1 << 7;
   private static final int FATTR_MTIME_NOW = 1 << 8;
   private static final int FATTR_KILL_SUIDGID = 1 << 11;
@@ -51,12 +50,8 @@ final class AttributeRequests {
         times.ofAttributes(found));
   }
 
-  /**
-   * chmod, chown, truncate and utimens ({@code fuse_setattr_in}).
-   *
-   * @param followsOpen as {@link FileRequests#followsOpen}
-   */
-  void set(FileSystem files, Request request, boolean followsOpen) {
+  /** chmod, chown, truncate and utimens ({@code fuse_setattr_in}). */
+  void set(FileSystem files, Request request) {
     ByteBuffer body = request.body();
     int valid = body.getInt(0);
     SetAttributes.Builder change = SetAttributes.newBuilder().setInode(request.node());
@@ -88,15 +83,7 @@ final class AttributeRequests {
     if (dropsSetIds || (valid & (FATTR_UID | FATTR_GID | FATTR_SIZE)) != 0) {
       Privileges.drop(files, request.node(), dropsSetIds);
     }
-    boolean emptiesOpenFile =
-        (valid & FATTR_CHANGES) == FATTR_SIZE
-            && change.getSizeBytes() == 0
-            && ((valid & FATTR_FH) != 0 || followsOpen);
-    put(
-        request,
-        emptiesOpenFile
-            ? files.emptyOpenFile(change.build())
-            : files.setAttributes(change.build()));
+    put(request, files.setAttributes(change.build()));
   }
 
   /** A time that cannot be stored becomes the nearest that can, as on other file systems. */

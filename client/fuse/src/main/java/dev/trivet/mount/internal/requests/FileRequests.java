@@ -14,7 +14,6 @@ import dev.trivet.mount.posix.Privileges;
 import dev.trivet.mount.shared.SharedMount;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,15 +29,11 @@ final class FileRequests {
   private static final long UNCACHED = 2;
 
   private static final int NUMBER_SHIFT = 2;
-  private static final int THREAD_SLOTS = 256;
   private static final int WRITE_HEADER_BYTES = 40;
   private static final int FUSE_WRITE_KILL_SUIDGID = 1 << 2;
 
   /** Null unless the volume is shared. */
   private final @Nullable SharedMount sharing;
-
-  /** The inode that a thread has opened for writing and not used yet, by a hash of its id. */
-  private final AtomicLongArray justOpened = new AtomicLongArray(THREAD_SLOTS);
 
   /** Set before the first request. */
   private boolean distrustsPages;
@@ -91,9 +86,7 @@ final class FileRequests {
       sharing.files().awaitFirstContent(request.node());
     }
     boolean mayKeepCache = files.open(request.node());
-    if (sharing != null) {
-      justOpened.set(slotOf(request), flags.writes() ? request.node() : 0);
-    }
+
     if (sharing != null && sharing.pages().isDropper(request)) {
       // A process that waits for a FLUSH cannot be killed, and the shell must end with this one.
       long handle = sharing.pages().nextHandle() << NUMBER_SHIFT;
@@ -101,18 +94,6 @@ final class FileRequests {
     } else {
       putOpened(request.reply(), request.node(), flags, mayKeepCache);
     }
-  }
-
-  /**
-   * Whether a request comes from a thread that has just opened its file for writing. Nothing else
-   * tells the SETATTR of O_TRUNC from that of truncate(2).
-   */
-  boolean followsOpen(Request request) {
-    return justOpened.compareAndSet(slotOf(request), request.node(), 0);
-  }
-
-  private static int slotOf(Request request) {
-    return Math.floorMod(request.pid(), THREAD_SLOTS);
   }
 
   /** Appends the {@code fuse_open_out} of a file that has been opened. */
@@ -244,7 +225,6 @@ final class FileRequests {
   private long use(Request request) {
     long handle = request.body().getLong(0);
     if (sharing != null) {
-      justOpened.set(slotOf(request), 0);
       sharing.pages().used(request.node(), handle >> NUMBER_SHIFT);
     }
     return handle;

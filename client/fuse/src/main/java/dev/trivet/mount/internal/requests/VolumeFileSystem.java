@@ -294,7 +294,7 @@ public final class VolumeFileSystem implements RequestHandler {
       case Opcode.RENAME2 -> names.renameWithFlags(files, request);
       case Opcode.GETATTR -> attributes.get(files, request);
       case Opcode.STATX -> attributes.statx(files, request);
-      case Opcode.SETATTR -> attributes.set(files, request, bytes.followsOpen(request));
+      case Opcode.SETATTR -> attributes.set(files, request);
       case Opcode.STATFS -> attributes.space(files, request);
       case Opcode.GETXATTR -> xattrs.get(files, request);
       case Opcode.LISTXATTR -> xattrs.list(files, request);
