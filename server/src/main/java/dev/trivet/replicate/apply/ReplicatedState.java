@@ -1,5 +1,7 @@
 package dev.trivet.replicate.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.replicate.AppliedListener;
@@ -17,6 +19,7 @@ import dev.trivet.replicate.ratis.LogDirectory;
 import dev.trivet.replicate.ratis.LogWriter;
 import dev.trivet.replicate.ratis.MembersFile;
 import dev.trivet.replicate.ratis.RaftPeers;
+import dev.trivet.replicate.ratis.SyncMark;
 import dev.trivet.replicate.snapshot.LogRetention;
 import dev.trivet.replicate.snapshot.PurgedFiles;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
@@ -85,6 +88,9 @@ public final class ReplicatedState extends BaseStateMachine {
 
   /** Null before {@link #initialize}. */
   private volatile @Nullable MembersFile members;
+
+  /** Null before {@link #initialize}. */
+  private volatile @Nullable SyncMark syncMark;
 
   /** Null until Ratis has started. */
   private volatile RaftServer.@Nullable Division division;
@@ -190,6 +196,7 @@ public final class ReplicatedState extends BaseStateMachine {
     votes.open(storage);
     members = new MembersFile(storage, folders);
     logDirectory = new LogDirectory(storage.getStorageDir().getCurrentDir().toPath(), folders);
+    syncMark = new SyncMark(storage.getStorageDir().getCurrentDir().toPath(), this::fail);
     SnapshotDirectories.Checkpoint newest = snapshots.newest();
     retention.onSnapshotLoaded(newest == null ? -1 : newest.position().index());
     Store store = state.store();
@@ -332,6 +339,10 @@ public final class ReplicatedState extends BaseStateMachine {
       CacheEviction.stop(started.getMemberId());
     }
     snapshots.close();
+    SyncMark mark = syncMark;
+    if (mark != null) {
+      mark.close();
+    }
     super.close();
   }
 
@@ -375,6 +386,7 @@ public final class ReplicatedState extends BaseStateMachine {
       LogPosition position = received.position();
       retention.onSnapshotLoaded(position.index());
       snapshots.archive().clear();
+      requireNonNull(syncMark).forgetTruncations();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       getLifeCycle().transition(LifeCycle.State.RUNNING);
       applied.raiseTo(position.index());
@@ -423,10 +435,23 @@ public final class ReplicatedState extends BaseStateMachine {
     }
     try {
       known.beforeSegmentSync(writer.openSegment());
+      writer.markAfterSync(requireNonNull(syncMark), index);
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
       fail(e);
       return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Ratis calls it before it queues the removal of the entries from an index on. */
+  @Override
+  public CompletableFuture<Void> truncate(long index) {
+    try {
+      return requireNonNull(syncMark).beforeTruncation(index);
+    } catch (IOException e) {
+      fail(e);
+      // A failed future would not keep Ratis from truncating.
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -14,7 +14,7 @@ public final class LogWriter {
 
   private final LatencyHistogram fsyncs = new LatencyHistogram();
   private volatile @Nullable Object worker;
-  private @Nullable FileChannel segment;
+  private @Nullable SegmentChannel segment;
 
   public LatencyHistogram fsyncLatency() {
     return fsyncs;
@@ -38,5 +38,12 @@ public final class LogWriter {
       RatisReflection.replace(buffer, FILE, segment);
     }
     return segment;
+  }
+
+  /** The next sync of the {@link #openSegment} covers the entries up to an index. */
+  public void markAfterSync(SyncMark mark, long index) {
+    if (segment != null) {
+      segment.afterNextSync(() -> mark.synced(index));
+    }
   }
 }

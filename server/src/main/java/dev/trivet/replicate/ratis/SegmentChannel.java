@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The open log segment, with its size cached. Ratis queries the size before each entry. Since Linux
@@ -33,11 +34,22 @@ final class SegmentChannel extends FileChannel {
   private long size;
   private long position;
 
+  /** Runs after the next sync. */
+  private @Nullable Action afterSync;
+
+  interface Action {
+    void run() throws IOException;
+  }
+
   SegmentChannel(FileChannel file, LatencyHistogram fsyncs) throws IOException {
     this.fsyncs = fsyncs;
     this.file = file;
     this.size = file.size();
     this.position = file.position();
+  }
+
+  void afterNextSync(Action action) {
+    afterSync = action;
   }
 
   @Override
@@ -82,6 +94,11 @@ final class SegmentChannel extends FileChannel {
     long startNanos = System.nanoTime();
     file.force(isWithMetadata);
     fsyncs.record(System.nanoTime() - startNanos);
+    Action action = afterSync;
+    afterSync = null;
+    if (action != null) {
+      action.run();
+    }
   }
 
   @Override

@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  * Truncates an entry that a crash left partly written at the end of the log.
  *
  * <p>Ratis writes into preallocated zeros, so a torn entry has a length and a wrong checksum. Ratis
- * treats that as corruption and would never start again. An entry is torn if one of its sectors, or
- * its part of a sector, is still zero: the sync that covers it never returned, so neither it nor a
- * later entry was acknowledged. Any other wrong byte may belong to an acknowledged entry, and the
- * node must not start without it.
+ * treats that as corruption and would never start again. An entry is torn if it follows the {@link
+ * SyncMark} and one of its sectors, or its part of a sector, is still zero: the sync that covers it
+ * never returned, so neither it nor a later entry was acknowledged. Any other wrong byte may belong
+ * to an acknowledged entry, and the node must not start without it.
  *
  * <p>An entry may legitimately contain zero sectors, and a corrupt length may reach into the zeros
  * after the log. An entry that flipping one bit would repair therefore counts as corrupt, unless
@@ -62,59 +62,78 @@ public final class TornTail {
    */
   public static void cut(Path dataFolder, long applied) throws IOException {
     for (Path folder : RaftFiles.logs(dataFolder)) {
+      long synced = SyncMark.read(folder);
+      long last = synced;
       try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder, OPEN_SEGMENT + "*")) {
         for (Path segment : segments) {
-          cutSegment(segment, applied);
+          last = Math.max(last, cutSegment(segment, synced, applied));
         }
       }
       Folders.sync(folder);
+      if (last >= 0) {
+        SyncMark.set(folder, last);
+      }
     }
   }
 
-  private static void cutSegment(Path segment, long applied) throws IOException {
+  /** Returns the index of the last entry that stays. */
+  private static long cutSegment(Path segment, long synced, long applied) throws IOException {
     try (FileChannel channel =
         FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      int end;
+      End end;
       try (Arena arena = Arena.ofConfined()) {
         end =
             new TornTail(
                     channel
                         .map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena)
                         .asByteBuffer())
-                .firstTorn(segment, applied);
+                .findEnd(segment, synced, applied);
       }
-      if (end < channel.size()) {
+      if (end.position() < channel.size()) {
         LOG.warn(
             getMarker("TornTail.ends-in-an-entry-that-was-half-written-at-byte-it-was-never-"),
             "{} ends in an entry that was half written at byte {}: it was never acknowledged and"
                 + " is truncated",
             segment,
-            end);
-        channel.truncate(end);
+            end.position());
+        channel.truncate(end.position());
       }
       channel.force(true);
+      return end.lastIndex();
     }
   }
 
-  /** Where the first torn entry begins; the end of the file when there is none. */
-  private int firstTorn(Path segment, long applied) {
+  /**
+   * The end of a segment's intact part.
+   *
+   * @param position where the first torn entry begins; the end of the file if there is none
+   * @param lastIndex of the last intact entry; -1 if the segment has none
+   */
+  private record End(int position, long lastIndex) {}
+
+  private End findEnd(Path segment, long synced, long applied) {
     String name = String.valueOf(segment.getFileName());
-    long index = Long.parseLong(name.substring(OPEN_SEGMENT.length()));
+    long first = Long.parseLong(name.substring(OPEN_SEGMENT.length()));
+    long index = first;
     int start = Math.min(log.limit(), SegmentedRaftLogFormat.getHeaderLength());
     while (isWhole(start)) {
       start = recordEnd(start);
       index++;
     }
-    if (isBlank(start, log.limit())) {
-      return log.limit();
+    long last = index == first ? -1 : index - 1;
+    if (index > synced && isBlank(start, log.limit())) {
+      return new End(log.limit(), last);
     }
-    if (index <= applied || !isTorn(start) || hasFlippedBit(start) || hasFlippedLength(start)) {
+    if (index <= Math.max(synced, applied)
+        || !isTorn(start)
+        || hasFlippedBit(start)
+        || hasFlippedLength(start)) {
       throw ErrorCode.DATA_CORRUPT.exception(
           "%s is damaged at byte %d, in entry %d: this node must not continue under its old identity"
                   .formatted(segment, start, index)
               + ". Empty its data directory, start it, and add it with 'trivet cluster add NAME'");
     }
-    return start;
+    return new End(start, last);
   }
 
   private boolean isWhole(int start) {

@@ -48,6 +48,9 @@ final class TornTailTest {
   /** Where each entry begins, and where the last one ends. */
   private List<Integer> bounds;
 
+  /** The mark that the node has left. */
+  private long synced;
+
   @BeforeEach
   void write() throws Exception {
     Random random = new Random(7);
@@ -62,6 +65,7 @@ final class TornTailTest {
     segment = openSegment(data);
     whole = Files.readAllBytes(segment);
     bounds = bounds(whole);
+    synced = SyncMark.read(segment.resolveSibling("."));
   }
 
   @Test
@@ -82,6 +86,49 @@ final class TornTailTest {
         mustCutAt(start, from, Math.min(end, nextSector(from)));
       }
     }
+  }
+
+  @Test
+  void noBlankSectorOfASyncedEntryIsTakenForATornWrite() throws IOException {
+    assertThat(synced).isEqualTo(bounds.size() - 2);
+    for (int from = 0; from < whole.length; from += SECTOR) {
+      byte[] damaged = padded(whole);
+      Arrays.fill(damaged, from, from + SECTOR, (byte) 0);
+      if (!Arrays.equals(damaged, padded(whole))) {
+        mustRefuse(damaged);
+      }
+    }
+  }
+
+  @Test
+  void aLogThatEndsBeforeItsLastSyncedEntryIsRejected() throws IOException {
+    byte[] shorter = Arrays.copyOf(whole, bounds.get(bounds.size() - 2));
+
+    mustRefuse(shorter);
+    mustRefuse(padded(shorter));
+  }
+
+  @Test
+  void aPowerCutThatKeepsOnlyTheLaterEntriesOfOneSyncNeedsNoOperator() throws IOException {
+    int torn = bounds.size() - 5;
+    byte[] crashed = padded(whole);
+    Arrays.fill(crashed, bounds.get(torn), nextSector(bounds.get(torn)), (byte) 0);
+    Files.write(segment, crashed);
+    SyncMark.set(segment.resolveSibling("."), torn - 1);
+
+    TornTail.cut(data, NOTHING_APPLIED);
+
+    assertThat(Files.size(segment)).isEqualTo((int) bounds.get(torn));
+  }
+
+  private void mustRefuse(byte[] damaged) throws IOException {
+    Files.write(segment, damaged);
+
+    assertThatThrownBy(() -> TornTail.cut(data, NOTHING_APPLIED))
+        .isInstanceOfSatisfying(
+            TrivetException.class,
+            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.DATA_CORRUPT));
+    assertThat(Files.readAllBytes(segment)).isEqualTo(damaged);
   }
 
   @Test
@@ -110,7 +157,7 @@ final class TornTailTest {
   @Test
   void aLogThatIsWholeIsLeftAlone() throws IOException {
     for (byte[] log : List.of(whole, padded(whole))) {
-      Files.write(segment, log);
+      writeUnsynced(log);
 
       TornTail.cut(data, bounds.size());
 
@@ -186,7 +233,7 @@ final class TornTailTest {
     int torn = bounds.size() - 2;
     byte[] crashed = padded(whole);
     Arrays.fill(crashed, nextSector(bounds.get(torn)), bounds.getLast(), (byte) 0);
-    Files.write(segment, crashed);
+    writeUnsynced(crashed);
 
     assertThatThrownBy(() -> TornTail.cut(data, torn)).isInstanceOf(TrivetException.class);
     assertThat(Files.readAllBytes(segment)).isEqualTo(crashed);
@@ -202,7 +249,7 @@ final class TornTailTest {
     if (Arrays.equals(crashed, padded(whole))) {
       return;
     }
-    Files.write(segment, crashed);
+    writeUnsynced(crashed);
 
     TornTail.cut(data, NOTHING_APPLIED);
 
@@ -226,7 +273,7 @@ final class TornTailTest {
       // It may have been the last bit of its sector: that is what a crash leaves, too.
       return;
     }
-    Files.write(segment, damaged);
+    writeUnsynced(damaged);
 
     assertThatThrownBy(() -> TornTail.cut(data, NOTHING_APPLIED), "bits %x at %d", bits, at)
         .isInstanceOfSatisfying(
@@ -234,6 +281,12 @@ final class TornTailTest {
             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.DATA_CORRUPT))
         .hasMessageContaining("trivet cluster add");
     assertThat(Files.readAllBytes(segment)).isEqualTo(damaged);
+  }
+
+  /** Replaces the segment, as if none of its fsyncs had returned. */
+  private void writeUnsynced(byte[] log) throws IOException {
+    Files.write(segment, log);
+    Files.deleteIfExists(segment.resolveSibling(SyncMark.NAME));
   }
 
   private static Path openSegment(Path data) throws IOException {

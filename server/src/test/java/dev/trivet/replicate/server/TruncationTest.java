@@ -9,6 +9,7 @@ import dev.trivet.proto.peer.AppendFrame;
 import dev.trivet.proto.peer.PeersGrpc.PeersImplBase;
 import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RatisReflection;
+import dev.trivet.replicate.ratis.SyncMark;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -66,6 +67,30 @@ final class TruncationTest {
                 assertThat(ack.result()).isEqualTo(AppendResult.SUCCESS);
                 assertThat(ack.flushIndex()).isGreaterThanOrEqualTo(ack.matchIndex());
               });
+    }
+  }
+
+  @Test
+  void theSyncMarkFallsBeforeATruncationAndRisesWithTheNewEntries() throws Exception {
+    try (Cluster cluster = new Cluster(folder, Cluster.PACE)) {
+      cluster.founders.addAll(cluster.members(3));
+      Member member = cluster.founders.getFirst();
+      Node follower = cluster.start(member);
+      Path segments = RaftFiles.logs(cluster.folderOf(member)).getFirst();
+      RaftLog log = follower.division().getRaftLog();
+      StreamObserver<AppendFrame> oldLeader = stream(follower, _ -> {});
+      oldLeader.onNext(entries(cluster, 1, 0, 0, 5));
+      await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 5);
+
+      // The log's thread waits for this lock after its next flush, and so before the truncation.
+      synchronized (RatisReflection.of(log, "fileLogWorker", "writeTasks")) {
+        oldLeader.onNext(entries(cluster, 1, 1, 6, 6));
+        stream(follower, _ -> {}).onNext(entries(cluster, 2, 1, 1, 2));
+
+        await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 0);
+      }
+
+      await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 2);
     }
   }
 

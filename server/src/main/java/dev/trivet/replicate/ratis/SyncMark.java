@@ -1,0 +1,183 @@
+package dev.trivet.replicate.ratis;
+
+import dev.trivet.store.Folders;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file {@code synced}: the index of the last entry whose fsync has returned. A power cut can
+ * leave any sector of the entries after it blank, even with intact ones behind. Up to it, a blank
+ * sector is damage.
+ *
+ * <p>The index is written after each fsync of the log and before its entries are acknowledged, so
+ * it is exact when only the process has died. It reaches the disk a moment later, because a second
+ * fsync would delay every commit.
+ *
+ * <p>Invariant: the index on disk is never above the log's last durable entry. It is lowered and
+ * synced before Ratis truncates the log.
+ *
+ * <p>Layout, big-endian: magic (8 bytes), index (8), CRC32C of both (4). Thread-safe.
+ */
+public final class SyncMark {
+  static final String NAME = "synced";
+
+  private static final long MAGIC = 0x5452_4956_5359_4e31L;
+  private static final int BYTES = 20;
+  private static final long NO_ENTRY = -1;
+  private static final long SYNC_DELAY_MILLIS = 250;
+
+  private final Path file;
+  private final Consumer<Throwable> onFailure;
+
+  // Guarded by this object's monitor.
+  private final List<Truncation> truncations = new ArrayList<>();
+  private long index;
+  private @Nullable FileChannel channel;
+  private boolean isSyncDue;
+  private boolean isClosed;
+
+  /** A truncation that Ratis has queued. Earlier writes may still be synced before it. */
+  private final class Truncation extends CompletableFuture<Void> {
+    private final long lastKept;
+
+    Truncation(long lastKept) {
+      this.lastKept = lastKept;
+    }
+
+    /** Ratis's log thread calls this when it has truncated the files, and offers no other hook. */
+    @Override
+    public Void get() throws InterruptedException, ExecutionException {
+      synchronized (SyncMark.this) {
+        truncations.remove(this);
+      }
+      return super.get();
+    }
+  }
+
+  /**
+   * Continues the mark in a directory of log segments.
+   *
+   * @param onFailure called if the file cannot be synced in the background
+   */
+  public SyncMark(Path log, Consumer<Throwable> onFailure) throws IOException {
+    this.file = log.resolve(NAME);
+    this.onFailure = onFailure;
+    this.index = read(log);
+  }
+
+  /** The index in a directory; -1 if the file is missing or damaged, which proves nothing. */
+  public static long read(Path log) throws IOException {
+    Path file = log.resolve(NAME);
+    if (!Files.exists(file) || Files.size(file) != BYTES) {
+      return NO_ENTRY;
+    }
+    ByteBuffer stored = ByteBuffer.wrap(Files.readAllBytes(file));
+    long found = stored.getLong(Long.BYTES);
+    return stored.equals(encode(found)) ? found : NO_ENTRY;
+  }
+
+  /** Durably sets the index of a log that is not running. */
+  static void set(Path log, long index) throws IOException {
+    try (FileChannel opened = open(log.resolve(NAME))) {
+      write(opened, index);
+      opened.force(false);
+    }
+    Folders.sync(log);
+  }
+
+  /** The log is durable up to an entry. Called on Ratis's log thread. */
+  synchronized void synced(long last) throws IOException {
+    if (isClosed) {
+      return;
+    }
+    index = last;
+    for (Truncation each : truncations) {
+      index = Math.min(index, each.lastKept);
+    }
+    if (channel == null) {
+      channel = open(file);
+    }
+    write(channel, index);
+    if (!isSyncDue) {
+      isSyncDue = true;
+      CompletableFuture.delayedExecutor(
+              SYNC_DELAY_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+          .execute(this::syncInBackground);
+    }
+  }
+
+  /** Ratis is about to remove the entries from an index on. The result is for Ratis. */
+  public synchronized CompletableFuture<Void> beforeTruncation(long first) throws IOException {
+    Truncation truncation = new Truncation(first - 1);
+    truncations.add(truncation);
+    if (index >= first) {
+      index = first - 1;
+      // A channel of its own, because an interrupt of this thread would close it.
+      try (FileChannel opened = open(file)) {
+        write(opened, index);
+        opened.force(false);
+      }
+    }
+    truncation.complete(null);
+    return truncation;
+  }
+
+  /** Ratis has dropped its queued writes and truncations for a received snapshot. */
+  public synchronized void forgetTruncations() {
+    truncations.clear();
+  }
+
+  /** Leaves the file alone from now on, except that a queued truncation still lowers the index. */
+  public synchronized void close() throws IOException {
+    isClosed = true;
+    if (channel != null) {
+      channel.close();
+    }
+  }
+
+  private void syncInBackground() {
+    FileChannel written;
+    synchronized (this) {
+      isSyncDue = false;
+      written = channel;
+    }
+    try {
+      if (written != null) {
+        written.force(false);
+      }
+    } catch (IOException e) {
+      if (written != null && written.isOpen()) {
+        onFailure.accept(e);
+      }
+    }
+  }
+
+  private static FileChannel open(Path file) throws IOException {
+    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  private static void write(FileChannel target, long index) throws IOException {
+    for (ByteBuffer bytes = encode(index); bytes.hasRemaining(); ) {
+      target.write(bytes, bytes.position());
+    }
+  }
+
+  private static ByteBuffer encode(long index) {
+    ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(index);
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes.array(), 0, bytes.position());
+    return bytes.putInt((int) checksum.getValue()).flip();
+  }
+}
