@@ -7,6 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
+import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Durability;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -99,7 +100,7 @@ final class KernelCacheExclusiveIT extends KernelMounts {
             try: call()
             except OSError as e: return e.errno == 5
         by_path = [lambda: os.stat(f'{sys.argv[1]}/d/file'), lambda: os.stat('d/missing'),
-                   lambda: os.fstat(held), lambda: os.pread(held, 1, 6)]
+                   lambda: os.fstat(held), lambda: os.pread(held, 1, 6), lambda: os.pread(held, 6, 0)]
         assert not any(fails(call) for call in 2 * by_path)
         print('ready'); input()
         fails(lambda: os.mkdir('other') or os.fsync(directory))
@@ -252,5 +253,96 @@ final class KernelCacheExclusiveIT extends KernelMounts {
         """;
 
     assertThat(run(mount(newVolume()), script)).isEqualTo("True");
+  }
+
+  @Test
+  void aFileKeepsItsOtherLinkIfTheRemovingProcessRunsLate() throws Exception {
+    String script =
+        """
+        import signal
+        names, current, others = [str(n) for n in range(8)], mmap.mmap(-1, 1), []
+        os.mkdir('tmp'); os.mkdir('new')
+        for name in names: open('tmp/' + name, 'w').close(); os.link('tmp/' + name, 'new/' + name)
+        os.fsync(os.open('.', os.O_RDONLY))
+        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+        for checks in True, False:
+          if not (child := os.fork()):
+            signal.alarm(150)
+            while True: checks and os.access(f'new/{current[0]}', os.R_OK)
+          others.append(child)
+        if not (remover := os.fork()):
+          os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+          for name in names: current[0] = int(name); os.unlink('tmp/' + name)
+          os._exit(0)
+        os.waitpid(remover, 0)
+        for child in others: os.kill(child, signal.SIGKILL)
+        for name in names: os.link('new/' + name, 'tmp/' + name)
+        print({os.stat('new/' + name).st_nlink for name in names})
+        """;
+
+    assertThat(run(mount(newVolume()), script)).isEqualTo("{2}");
+  }
+
+  @Test
+  void theTimeThatWasReadDuringADirectWriteIsNotKept() throws Exception {
+    CompletableFuture<Void> held = new CompletableFuture<>();
+    CompletableFuture<Void> overtaken = new CompletableFuture<>();
+    RequestObserver gate =
+        new RequestObserver() {
+          @Override
+          public void begin(Request request) {
+            if (request.opcode() == Opcode.WRITE) {
+              held.complete(null);
+              overtaken.join();
+            }
+          }
+        };
+    String script =
+        """
+        import ctypes, struct
+        setup, submit, get_events = (206, 209, 208) if os.uname().machine == 'x86_64' else (0, 2, 4)
+        call, long, context = ctypes.CDLL(None).syscall, ctypes.c_long, ctypes.c_long()
+        fd = os.open('f', os.O_CREAT | os.O_RDWR | os.O_DIRECT)
+        os.ftruncate(fd, 8192); os.utime(fd, (1, 1)); os.fsync(fd)
+        page = mmap.mmap(-1, 4096); address = ctypes.addressof(ctypes.c_char.from_buffer(page))
+        write = ctypes.create_string_buffer(struct.pack('QIIHhIQQq', 0, 0, 0, 1, 0, fd, address, 4096, 0), 64)
+        assert call(setup, 1, ctypes.byref(context)) == 0
+        assert call(submit, context, long(1), ctypes.byref(long(ctypes.addressof(write)))) == 1
+        print('ready'); input()
+        print(os.fstat(fd).st_mtime)
+        assert call(get_events, context, long(1), long(1), ctypes.create_string_buffer(32), None) == 1
+        print(os.fstat(fd).st_mtime > 1)
+        """;
+    Process program = startReady(mount(newVolume(), gate), script);
+
+    try {
+      held.join();
+      proceed(program);
+      assertThat(program.inputReader().readLine()).isEqualTo("1.0");
+    } finally {
+      overtaken.complete(null);
+    }
+
+    assertThat(program.inputReader().readLine()).isEqualTo("True");
+  }
+
+  @Test
+  void anOldKernelCopiesByItselfIfTheTargetGrows() throws Exception {
+    Mounted mounted = mountAsOn("5.15", newVolume());
+    String script =
+        """
+        size = 1 << 20
+        with open('source', 'wb') as file: file.write(os.urandom(size))
+        log = os.open('log', os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        source, target, copied = os.open('source', 0), os.open('log', os.O_WRONLY), 0
+        while copied < size: copied += os.copy_file_range(source, target, size)
+        os.write(log, b'appended line'); os.fsync(log)
+        print(open('log', 'rb').read().find(b'appended line'))
+        """;
+
+    assertThat(run(mounted, script)).isEqualTo("1048576");
+    assertThat(mounted.channel().mutations())
+        .isNotEmpty()
+        .noneMatch(each -> each.getOperationsList().stream().anyMatch(Operation::hasCopyRange));
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.foreign.ForeignProgram;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a program sees of names and content while another mount is changing them. */
@@ -108,6 +110,88 @@ final class KernelCacheRacesIT extends KernelMounts {
     }
 
     assertThat(program.inputReader().readLine()).isEqualTo("Directory not empty True");
+  }
+
+  /** The other mount renames between this kernel's lookups of the source and the target. */
+  @ParameterizedTest
+  @CsvSource({
+    "SHARING_STRICT, d/job, e/claimed, pass",
+    "SHARING_DELEGATED, d/job, e/claimed, os.listdir(a / 'd')",
+    "SHARING_STRICT, d/tree, d/claimed, pass",
+    "SHARING_STRICT, d/job, e/replaced, os.stat(a / 'e/replaced')",
+    "SHARING_STRICT, d/job, e/claimed, (b / 'd/young').touch(); (b / 'd/job').touch()"
+  })
+  void oneOfTwoEqualRenamesFails(Sharing mode, String source, String target, String prelude)
+      throws Exception {
+    AtomicBoolean holdsNext = new AtomicBoolean();
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    CompletableFuture<Void> lost = new CompletableFuture<>();
+    RequestObserver gate =
+        new RequestObserver() {
+          @Override
+          public void begin(Request request) {
+            if (request.opcode() == Opcode.LOOKUP
+                && target.endsWith("/" + new String(Request.takeName(request.body()), UTF_8))
+                && holdsNext.getAndSet(false)) {
+              arrived.complete(null);
+              lost.join();
+            }
+          }
+        };
+    String fill =
+        """
+        os.makedirs('d/tree'); os.mkdir('e')
+        for name in 'd/job', 'e/replaced': open(name, 'w').close()
+        """;
+    mounts = mountFilled(mode, fill, gate);
+    String script =
+        """
+        source, target = '%s', '%s'
+        for mount in a, b, c: os.stat(mount / 'd'); os.stat(mount / 'e')
+        %s
+        def lose():
+          try: os.rename(a / source, a / target); print('both have won')
+          except FileNotFoundError: print('lost')
+        print('ready'); input()
+        threading.Thread(target=lose).start()
+        input(); begin(source, target, a); print('won')
+        """
+            .formatted(source, target, prelude);
+    Process program = startReady(mounts.getFirst(), pathsOf(mounts) + HELPERS + script);
+
+    try {
+      holdsNext.set(true);
+      proceed(program);
+      arrived.join();
+      proceed(program);
+      assertThat(program.inputReader().readLine()).isEqualTo("won");
+    } finally {
+      lost.complete(null);
+    }
+
+    assertThat(program.inputReader().readLine()).isEqualTo("lost");
+  }
+
+  @Test
+  void ofTwoMountsThatCreateOrRemoveAnExtendedAttributeOnlyOneSucceeds() throws Exception {
+    mounts = mountFilled(Sharing.SHARING_STRICT, "open('f', 'w').close()", RequestObserver.NONE);
+    String script =
+        """
+        import errno
+        from concurrent.futures import ThreadPoolExecutor
+        together, pool = threading.Barrier(3), ThreadPoolExecutor(3)
+        def race(call):
+          def attempt(mount):
+            os.listxattr(mount / 'f'); together.wait()
+            try: call(mount / 'f'); return 'ok'
+            except OSError as e: return errno.errorcode[e.errno]
+          return ' '.join(sorted(pool.map(attempt, (a, b, c))))
+        create = lambda path: os.setxattr(path, 'user.claim', b'', os.XATTR_CREATE)
+        remove = lambda path: os.removexattr(path, 'user.claim')
+        print(sorted({race(call) for call in 20 * [create, remove]}))
+        """;
+
+    assertThat(runOnAll(script)).isEqualTo("['EEXIST EEXIST ok', 'ENODATA ENODATA ok']");
   }
 
   @ParameterizedTest

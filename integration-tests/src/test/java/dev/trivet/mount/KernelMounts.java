@@ -104,6 +104,16 @@ abstract class KernelMounts {
     return mounts.getLast();
   }
 
+  /** A mount that behaves as on a version of Linux. */
+  Mounted mountAsOn(String linux, String volume) throws IOException {
+    System.setProperty(KernelVersion.PROPERTY, linux);
+    try {
+      return mount(volume);
+    } finally {
+      System.clearProperty(KernelVersion.PROPERTY);
+    }
+  }
+
   /** Three mounts that behave as on a version of Linux, or as on the running one if it is empty. */
   List<Mounted> mountThrice(String volume, String linux, RequestObserver observer)
       throws IOException {
@@ -150,7 +160,13 @@ abstract class KernelMounts {
 
   /** Starts a Python program in the mount's directory. */
   Process start(Mounted mounted, String script) throws IOException {
-    String header = "import fcntl, mmap, os, sys, threading, time\nos.chdir(sys.argv[1])\n";
+    // Python would only print the error of a thread.
+    String header =
+        """
+        import fcntl, mmap, os, sys, threading, time
+        threading.excepthook = lambda error: (threading.__excepthook__(error), os._exit(1))
+        os.chdir(sys.argv[1])
+        """;
     String python = ForeignProgram.PYTHON.require().toString();
     programs.add(
         new ProcessBuilder(python, "-u", "-c", header + script, mounted.directory().toString())

@@ -82,6 +82,26 @@ final class SharedMappingsIT extends KernelMounts {
 
   @ParameterizedTest
   @ValueSource(
+      strings = {
+        "fcntl.flock(f, fcntl.LOCK_EX); m[0] += 1; fcntl.flock(f, fcntl.LOCK_UN)",
+        "fcntl.lockf(f, fcntl.LOCK_EX, 8); m[0] += 1; fcntl.lockf(f, fcntl.LOCK_UN, 8)",
+        "g = open('lock', 'a'); fcntl.flock(g, fcntl.LOCK_EX); m[0] += 1; g.close()"
+      })
+  void storesUnderAnExclusiveLockReachTheNextHolderWithoutMsync(String increment) throws Exception {
+    List<Process> replicas = List.of(replica(), replica());
+    succeed(replicas.getFirst(), CREATE, MAP);
+    succeed(replicas.getLast(), MAP);
+
+    for (int turn = 0; turn < 10; turn++) {
+      succeed(replicas.get(turn % 2), increment);
+    }
+
+    assertThat(ask(replicas.getLast(), "result = m[0]")).isEqualTo("10");
+    assertThat(conflicts()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
       strings = {"m[0] = 1; m.flush()", "m[0] = 1; " + CLOSE, "os.write(f, b'x'); os.fsync(f)"})
   void mappedPagesThatMayUndoAnotherMountsWriteAreAFindingUntilItIsDismissed(String write)
       throws Exception {

@@ -69,7 +69,9 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
-    if (command.getUpdateVolume().hasStackOptions()) {
+    if (command.getUpdateVolume().hasStackOptions()
+        || command.getMutateVolume().getOperationsList().stream()
+            .anyMatch(each -> each.getSetXattr().hasExists())) {
       return VERSION_0_7;
     }
     if (command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()) {

@@ -1,5 +1,6 @@
 package dev.trivet.state.volumes;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.OperationResult;
@@ -25,6 +26,12 @@ final class XattrOperations {
     InodeRecord.Builder inode = volume.inode(operation.getInode());
     Modes.requirePermissions(operation.getMode());
     Xattrs before = read(volume.rows(), volume.id(), inode.getAttributes());
+    if (operation.hasExists()
+        && operation.getExists() != (before.get(operation.getName()) != null)) {
+      throw operation.getExists()
+          ? ErrorCode.NO_ENTRY.exception()
+          : ErrorCode.ENTRY_EXISTS.exception();
+    }
     Xattrs after =
         before.with(operation.getName(), operation.hasValue() ? operation.getValue() : null);
     if (!before.isEmpty() || !after.isEmpty()) {

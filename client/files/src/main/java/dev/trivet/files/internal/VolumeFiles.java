@@ -39,6 +39,7 @@ import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.PunchHole;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.proto.files.SetXattr;
 import dev.trivet.xattr.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -366,8 +367,8 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
   }
 
   @Override
-  public void setXattr(long inode, ByteString name, ByteString value) {
-    state.xattrs().set(inode, name, value);
+  public void setXattr(SetXattr change) {
+    state.xattrs().set(change);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.PunchHole;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.proto.files.SetXattr;
 import dev.trivet.xattr.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -91,8 +92,8 @@ public interface FileSystem {
 
   Xattrs xattrs(long inode);
 
-  /** Creates or replaces an attribute other than the access ACL. */
-  void setXattr(long inode, ByteString name, ByteString value);
+  /** Changes an attribute. Fails with EEXIST or ENODATA if the change's condition does not hold. */
+  void setXattr(SetXattr change);
 
   /** Sets the access ACL, and with it the mode. */
   void setAccessAcl(long inode, PosixAcl acl, boolean dropsSetGroupId);

@@ -43,6 +43,7 @@ final class DirtyPages {
 
   // Of the round that is running.
   private volatile boolean isOpened;
+  private volatile int thread;
   private volatile int errno;
   private volatile CompletableFuture<Boolean> released = new CompletableFuture<>();
 
@@ -75,9 +76,15 @@ final class DirtyPages {
   void observe(Request request) {
     if (request.opcode() == Opcode.OPENDIR && (request.body().getInt(0) & MARK) == MARK) {
       isOpened = true;
+      thread = request.pid();
     } else if (request.opcode() == Opcode.RELEASEDIR && (request.body().getInt(8) & MARK) == MARK) {
       released.complete(true);
     }
+  }
+
+  /** Whether a request comes from the thread of the running round. */
+  boolean isOwn(Request request) {
+    return isOpened && !released.isDone() && request.pid() == thread;
   }
 
   /** No more requests will arrive. */

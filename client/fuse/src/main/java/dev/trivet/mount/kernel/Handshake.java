@@ -57,7 +57,10 @@ final class Handshake {
       if (major != InitFlags.MAJOR || minor < InitFlags.OLDEST_MINOR) {
         request.sendError(Errno.EOPNOTSUPP);
         throw new IOException(
-            "the kernel speaks FUSE " + major + "." + minor + "; 7.31 or later is needed");
+            "volumes need Linux 5.10 or later; this kernel speaks only FUSE "
+                + major
+                + "."
+                + minor);
       }
       int offered = body.getInt(12);
       int secondWord = (offered & InitFlags.FUSE_INIT_EXT) == 0 ? 0 : body.getInt(16);

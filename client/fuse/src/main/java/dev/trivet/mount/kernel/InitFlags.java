@@ -3,7 +3,10 @@ package dev.trivet.mount.kernel;
 /** The flags that are requested when the protocol is negotiated ({@code FUSE_INIT}). */
 final class InitFlags {
   static final int MAJOR = 7;
-  static final int OLDEST_MINOR = 31;
+
+  /** Linux 5.10. {@link DirtyPages} needs its {@code close_range}. */
+  static final int OLDEST_MINOR = 32;
+
   static final int NEWEST_MINOR = 45;
 
   private static final int FUSE_ASYNC_READ = 1;
@@ -31,7 +34,11 @@ final class InitFlags {
   /** In the second word: the mount can be id-mapped. Linux 6.12. See {@link Request#uid}. */
   private static final int FUSE_ALLOW_IDMAP = 1 << 8;
 
-  static final int WANTED_IN_SECOND_WORD = FUSE_DIRECT_IO_ALLOW_MMAP | FUSE_ALLOW_IDMAP;
+  /** In the second word: sync(2) and syncfs(2) reach the mount. Protocol 7.47. */
+  private static final int FUSE_HAS_SYNCFS = 1 << 11;
+
+  static final int WANTED_IN_SECOND_WORD =
+      FUSE_DIRECT_IO_ALLOW_MMAP | FUSE_ALLOW_IDMAP | FUSE_HAS_SYNCFS;
 
   /** FUSE_POSIX_LOCKS and FUSE_FLOCK_LOCKS. Without them the kernel keeps locks itself. */
   static final int LOCKS = (1 << 1) | (1 << 10);

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * Messages to the kernel outside a running request: notifications, and responses that were deferred
  * with {@link Request#defer}. They are discarded once the mount has ended. Thread-safe.
  */
-public final class KernelChannel implements KernelCache {
+public final class KernelChannel {
   private static final int HEADER_BYTES = 16;
   private static final int FUSE_NOTIFY_INVAL_INODE = 2;
   private static final int FUSE_NOTIFY_INVAL_ENTRY = 3;
@@ -49,14 +49,14 @@ public final class KernelChannel implements KernelCache {
     return directory;
   }
 
-  @Override
+  /** Makes the kernel ask for an inode's attributes and ACLs again. Does not block. */
   public void dropAttributes(long inode) {
     var _ = tryDropAttributes(inode);
   }
 
   /** As {@link #dropAttributes}; returns false if the kernel does not know the inode. */
   public boolean tryDropAttributes(long inode) {
-    return invalidate(inode, -1);
+    return invalidate(inode, -1, 0);
   }
 
   /**
@@ -64,7 +64,7 @@ public final class KernelChannel implements KernelCache {
    * request holds its pages, unlike those of a file.
    */
   public void dropListing(long directory) {
-    var _ = invalidate(directory, 0);
+    var _ = invalidate(directory, 0, 0);
   }
 
   /**
@@ -79,18 +79,21 @@ public final class KernelChannel implements KernelCache {
   }
 
   /**
-   * @deprecated See {@link KernelCache#dropPages}.
+   * Writes back and drops the pages that overlap a range of a file. Waits uninterruptibly for the
+   * requests that hold them, so a process that is killed meanwhile does not end until the mount is
+   * aborted or resumed. Use it only when those requests cannot take long.
+   *
+   * @param length 0 for all up to the end of the file
    */
-  @Deprecated
-  @Override
-  public void dropPages(long inode, long offset) {
-    var _ = invalidate(inode, offset);
+  public void dropPages(long inode, long offset, long length) {
+    var _ = invalidate(inode, offset, length);
   }
 
-  private boolean invalidate(long inode, long offset) {
+  private boolean invalidate(long inode, long offset, long length) {
     // fuse_notify_inval_inode_out. A length of 0 reaches to the end of the file.
     ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder());
-    return send(FUSE_NOTIFY_INVAL_INODE, 0, body.putLong(inode).putLong(offset).putLong(0).flip());
+    return send(
+        FUSE_NOTIFY_INVAL_INODE, 0, body.putLong(inode).putLong(offset).putLong(length).flip());
   }
 
   /** Sends the deferred response to a write. */
@@ -125,6 +128,11 @@ public final class KernelChannel implements KernelCache {
   /** As {@link DirtyPages#writeBack}. At most two requests of a mount may wait for it at a time. */
   public CompletableFuture<Boolean> writeBackPages() {
     return dirtyPages.writeBack();
+  }
+
+  /** Whether a request only serves {@link #writeBackPages}. */
+  public boolean isWritingBackPages(Request request) {
+    return dirtyPages.isOwn(request);
   }
 
   /** Whether no thread is free to read, so that new requests wait in the kernel. */

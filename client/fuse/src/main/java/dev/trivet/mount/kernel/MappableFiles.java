@@ -38,6 +38,11 @@ public final class MappableFiles {
     return hasUnknownHandles || handles.containsKey(inode);
   }
 
+  /** Whether a file other than the given one may be mapped. */
+  public boolean containsOtherThan(long inode) {
+    return hasUnknownHandles || handles.size() > (handles.containsKey(inode) ? 1 : 0);
+  }
+
   public boolean isEmpty() {
     return !hasUnknownHandles && handles.isEmpty();
   }

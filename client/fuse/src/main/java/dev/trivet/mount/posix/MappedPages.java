@@ -1,5 +1,7 @@
 package dev.trivet.mount.posix;
 
+import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.callers.Caller;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.MappableFiles;
 import dev.trivet.mount.kernel.Opcode;
@@ -7,6 +9,7 @@ import dev.trivet.mount.kernel.Request;
 import dev.trivet.proto.files.Attributes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -65,12 +68,35 @@ public final class MappedPages {
     }
   }
 
+  /** Waits until the file system has all dirty pages, unless the caller leaves first. */
+  public void fetchForUnlock() {
+    CountDownLatch fetched = new CountDownLatch(1);
+    var _ = fetchAll().whenComplete((_, _) -> fetched.countDown());
+    try {
+      // Any number of programs can unlock at once, so their threads must not count as busy.
+      var _ =
+          Caller.await(
+              () -> {
+                fetched.await();
+                return true;
+              });
+    } catch (TrivetException _) {
+      // The lock ends all the same.
+    }
+  }
+
   /** Completes with whether all dirty pages have been written to the file system. */
   public CompletableFuture<Boolean> fetchAll() {
     KernelChannel connected = kernel;
     return connected == null || files.isEmpty()
         ? CompletableFuture.completedFuture(true)
         : connected.writeBackPages().copy();
+  }
+
+  /** Whether a request only serves {@link #fetchAll}. */
+  public boolean isFetching(Request request) {
+    KernelChannel connected = kernel;
+    return connected != null && connected.isWritingBackPages(request);
   }
 
   private static boolean isOneHole(@Nullable Attributes file) {

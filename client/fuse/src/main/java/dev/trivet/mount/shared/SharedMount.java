@@ -9,7 +9,6 @@ import dev.trivet.files.internal.sharing.FrontEnd;
 import dev.trivet.mount.internal.caches.EntryAttributes;
 import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.internal.caches.KernelVersion;
-import dev.trivet.mount.kernel.KernelCache;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
@@ -118,14 +117,10 @@ public final class SharedMount implements FileSystemSource {
     }
   }
 
-  /**
-   * Lets this mount drop the kernel's pages. Those of an inherited open file may be outdated.
-   *
-   * @param kernel the {@link KernelChannel} of the mount
-   */
-  public void connect(KernelCache kernel) {
-    channel = (KernelChannel) kernel;
-    pages.connect((KernelChannel) kernel);
+  /** Lets this mount drop the kernel's pages. Those of an inherited open file may be outdated. */
+  public void connect(KernelChannel kernel) {
+    channel = kernel;
+    pages.connect(kernel);
     files.openFiles().all().forEach(file -> pages.changed(file.number(), () -> true));
   }
 
@@ -230,7 +225,7 @@ public final class SharedMount implements FileSystemSource {
   /** As {@link #refreshPages}, but returns false instead of waiting. */
   public boolean tryRefreshPages(long inode) {
     long position = files.sharing().position();
-    boolean isCurrent = !files.sharing().hasOutdatedNames() && pages.isCurrent(inode);
+    boolean isCurrent = !files.sharing().hasOutdatedName(_ -> true) && pages.isCurrent(inode);
     if (isCurrent) {
       mapped.refreshed(position);
     }

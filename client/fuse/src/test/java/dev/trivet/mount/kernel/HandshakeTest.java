@@ -21,7 +21,8 @@ final class HandshakeTest {
     "5.10, 32, 56, 0x0fffffff, 0, 0",
     "6.1, 37, 104, 0x7fffffff, 0x3, 0",
     "6.6, 39, 104, 0x7fffffff, 0x1f, 0x10",
-    "6.12, 41, 104, 0x7fffffff, 0x1ff, 0x110"
+    "6.12, 41, 104, 0x7fffffff, 0x1ff, 0x110",
+    "with syncfs, 47, 104, 0x7fffffff, 0xfff, 0x910"
   })
   void onlyOfferedFlagsAreRequested(
       String linux,

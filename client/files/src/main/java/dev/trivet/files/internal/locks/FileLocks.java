@@ -266,6 +266,22 @@ public final class FileLocks {
         && !sqlite.hasConnection(List.of(wanted));
   }
 
+  /**
+   * Whether an exclusive lock that meets a condition may guard stores into a mapping, which the
+   * next holder must see. SQLite's locks guard none, and a guarded file stays on this mount.
+   */
+  public boolean mayGuardStores(long inode, Predicate<ProcessLock> condition) {
+    List<ProcessLock> locks = locks(inode);
+    return locks.stream()
+            .anyMatch(
+                lock ->
+                    lock.range().getIsExclusive()
+                        && condition.test(lock)
+                        && !SqliteGuard.isOfDatabase(lock))
+        && !memory.contains(inode)
+        && !sqlite.hasConnection(locks);
+  }
+
   /** As {@link SharedMemoryGuard#beforeDowngrade}. */
   public void beforeDowngrade(long inode, Runnable fetchPages) {
     memory.beforeDowngrade(inode, fetchPages);

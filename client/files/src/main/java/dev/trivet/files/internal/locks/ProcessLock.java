@@ -54,7 +54,7 @@ public record ProcessLock(long owner, long handle, int pid, LockRange range) {
         && !range.getIsExclusive();
   }
 
-  boolean overlaps(LockRange other) {
+  public boolean overlaps(LockRange other) {
     return range.getIsFlock() == other.getIsFlock()
         && range.getStart() <= other.getEnd()
         && other.getStart() <= range.getEnd();

@@ -25,7 +25,8 @@ final class SqliteGuard {
 
   private static final long FIRST_WAL_LOCK = 120;
   private static final long CONNECTION_LOCK = 128;
-  private static final long LAST_DATABASE_LOCK = (1L << 30) + 511;
+  private static final long FIRST_DATABASE_LOCK = 1L << 30;
+  private static final long LAST_DATABASE_LOCK = FIRST_DATABASE_LOCK + 511;
 
   /** What the cluster stores in addition to a connection's lock. */
   static final LockRange EXCLUSIVE =
@@ -55,6 +56,11 @@ final class SqliteGuard {
                 lock.range().getEnd() == CONNECTION_LOCK
                     && lock.range().getStart() >= FIRST_WAL_LOCK
                     && locksDatabase(lock.owner()));
+  }
+
+  static boolean isOfDatabase(ProcessLock lock) {
+    return lock.range().getStart() >= FIRST_DATABASE_LOCK
+        && lock.range().getEnd() <= LAST_DATABASE_LOCK;
   }
 
   private boolean locksDatabase(long owner) {

@@ -1,6 +1,9 @@
 package dev.trivet.files.internal.names;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.changes.Changes;
 import dev.trivet.files.internal.changes.Decision;
 import dev.trivet.files.internal.content.OpenFile;
@@ -9,6 +12,7 @@ import dev.trivet.files.internal.content.VolumeSpace;
 import dev.trivet.mount.cache.Inode;
 import dev.trivet.mount.cache.MetadataCache;
 import dev.trivet.mount.journal.Futures;
+import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.PosixAcl;
 import dev.trivet.mount.posix.Privileges;
 import dev.trivet.posix.Modes;
@@ -22,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe, provided that one inode has one change at a time, which the kernel ensures.
  */
 public final class ExtendedAttributes {
+  /** From this feature level on, the cluster checks whether an attribute exists. */
+  private static final int CONDITION_LEVEL = 10;
+
   private final MetadataCache cache;
   private final Changes changes;
   private final OpenFiles files;
@@ -39,24 +46,23 @@ public final class ExtendedAttributes {
     return cache.run(() -> cache.xattrs(cache.inode(inode)));
   }
 
-  /** Creates or replaces an attribute other than the access ACL. */
-  public void set(long inode, ByteString name, ByteString value) {
-    change(SetXattr.newBuilder().setInode(inode).setName(name).setValue(value).build());
-  }
-
   /** Sets the access ACL, and with it the mode. */
   public void setAccessAcl(long inode, PosixAcl acl, boolean dropsSetGroupId) {
     int mode = cache.run(() -> cache.inode(inode).visibleAttributes().getMode());
-    change(acl.toChange(inode, acl.modeFor(mode, dropsSetGroupId)));
+    set(acl.toChange(inode, acl.modeFor(mode, dropsSetGroupId)));
   }
 
   /** Returns false if there is no such attribute. */
   public boolean remove(long inode, ByteString name) {
-    if (of(inode).get(name) == null) {
+    try {
+      set(SetXattr.newBuilder().setInode(inode).setName(name).setExists(true).build());
+      return true;
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.ENODATA) {
+        throw e;
+      }
       return false;
     }
-    change(SetXattr.newBuilder().setInode(inode).setName(name).build());
-    return true;
   }
 
   /** Null if the inode has none. Must be called inside a run of the cache. */
@@ -69,9 +75,11 @@ public final class ExtendedAttributes {
     apply(acl.withPermissions(mode).toChange(inode.number(), mode));
   }
 
-  private void change(SetXattr change) {
-    changes.requireExtended();
+  /** As {@link dev.trivet.mount.posix.FileSystem#setXattr}. */
+  public void set(SetXattr change) {
     Xattrs before = of(change.getInode());
+    requireCondition(before, change);
+    changes.requireExtended();
     int growth = changed(before, change).sizeBytes() - before.sizeBytes();
     // Writing a file drops its capabilities, so they must not be committed before its content.
     OpenFile file = files.find(change.getInode());
@@ -79,17 +87,33 @@ public final class ExtendedAttributes {
       Futures.join(file.flush());
     }
     files.flushUnlessOwned(change.getInode());
-    space.add(Math.max(0, growth), fits -> changes.make(() -> make(change, fits)));
+    try {
+      space.add(Math.max(0, growth), fits -> changes.make(() -> make(change, fits)));
+    } catch (TrivetException e) {
+      throw e.code() == ErrorCode.NO_ENTRY && change.getExists()
+          ? new ErrnoException(Errno.ENODATA)
+          : e;
+    }
     changes.drainIfLarge(change.getValue().size());
   }
 
   private Decision make(SetXattr change, boolean fits) {
     Inode inode = cache.inode(change.getInode());
+    SetXattr unconditional = change.toBuilder().clearExists().build();
     if (!files.mayAccept(inode) || !changes.mayAccept(fits, inode)) {
-      return changes.propose(Operation.newBuilder().setSetXattr(change), inode);
+      SetXattr proposed = changes.featureLevel() >= CONDITION_LEVEL ? change : unconditional;
+      return changes.propose(Operation.newBuilder().setSetXattr(proposed), inode);
     }
-    apply(change);
+    requireCondition(cache.xattrs(inode), change);
+    apply(unconditional);
     return Decision.ACCEPTED;
+  }
+
+  private static void requireCondition(Xattrs before, SetXattr change) {
+    boolean exists = before.get(change.getName()) != null;
+    if (change.hasExists() && change.getExists() != exists) {
+      throw new ErrnoException(exists ? Errno.EEXIST : Errno.ENODATA);
+    }
   }
 
   private void apply(SetXattr change) {

@@ -197,9 +197,9 @@ public final class SharedVolume {
     }
   }
 
-  /** Whether {@link #awaitExpired} would wait for any name. */
-  public boolean hasOutdatedNames() {
-    return outdatedFor(any -> true).isPositive();
+  /** Whether {@link #awaitExpired} would wait. */
+  public boolean hasOutdatedName(Predicate<OutdatedName> isMeant) {
+    return outdatedFor(isMeant).isPositive();
   }
 
   private Duration outdatedFor(Predicate<OutdatedName> isMeant) {

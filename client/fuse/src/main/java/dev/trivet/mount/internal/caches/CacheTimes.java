@@ -43,7 +43,10 @@ public final class CacheTimes {
         : ofAttributes(found);
   }
 
-  /** Before Linux 5.8, a notification does not void a response that is on its way. */
+  /**
+   * Before Linux 5.8, a notification does not void a response that is on its way. A vendor may have
+   * given such a kernel a newer FUSE version.
+   */
   public int ofAttributes(Attributes found) {
     return exclusive != null && kernel.isAtLeast(5, 8) && exclusive.isFinal(found)
         ? DAY_SECONDS

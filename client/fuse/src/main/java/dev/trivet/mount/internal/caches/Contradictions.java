@@ -4,6 +4,7 @@ import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.sharing.OutdatedName;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.kernel.SentEntry;
 
 /**
  * Which of the names that another mount has changed would contradict a response, if the kernel
@@ -19,7 +20,12 @@ public final class Contradictions {
 
   public static boolean contradicts(OutdatedName cached, Request request, int errno) {
     if (isListing(request)) {
-      return cached.parent() == request.node();
+      // With one inode cached under two names, the kernel would skip a rename between them.
+      return cached.parent() == request.node()
+          || (errno == 0
+              && request.opcode() == Opcode.READDIRPLUS
+              && SentEntry.allIn(request).stream()
+                  .anyMatch(each -> each.inode() == cached.inode()));
     }
     if (ChangedName.allIn(request).contains(new ChangedName(cached.parent(), cached.name()))) {
       return true;

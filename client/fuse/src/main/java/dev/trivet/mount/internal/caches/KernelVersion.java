@@ -22,7 +22,7 @@ public record KernelVersion(int major, int minor) {
         : new KernelVersion(0, 0);
   }
 
-  boolean isAtLeast(int otherMajor, int otherMinor) {
+  public boolean isAtLeast(int otherMajor, int otherMinor) {
     return major > otherMajor || (major == otherMajor && minor >= otherMinor);
   }
 }

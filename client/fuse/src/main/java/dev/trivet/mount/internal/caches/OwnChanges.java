@@ -7,6 +7,7 @@ import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.mount.posix.OpenFlags;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ public final class OwnChanges {
   private final KernelChannel kernel;
   private final OutdatedNames outdated;
   private final DirectoryAttributes directories = new DirectoryAttributes();
+  private final RemovedLinks removedLinks = new RemovedLinks(System::nanoTime);
 
   public OwnChanges(KernelChannel kernel, OutdatedNames outdated) {
     this.kernel = kernel;
@@ -56,7 +58,8 @@ public final class OwnChanges {
   }
 
   private void responding(long count, long inode, int thread) {
-    if (directories.responding(count, inode, thread)) {
+    boolean isOvertaken = directories.responding(count, inode, thread);
+    if (removedLinks.responding(inode, thread) || isOvertaken) {
       kernel.dropAttributes(inode);
     }
   }
@@ -72,8 +75,10 @@ public final class OwnChanges {
       case Opcode.COPY_FILE_RANGE -> change.inodes.add(request.body().getLong(16));
       case Opcode.WRITE -> {
         change.inodes.add(request.node());
+        // For an asynchronous direct write, the kernel invalidates when it is submitted.
         change.isKnownToKernel =
             !request.isPageWriteBack()
+                && !new OpenFlags(request.body().getInt(32)).isDirect()
                 && (files.attributes(request.node()).getMode() & SET_ID_BITS) == 0;
       }
       case Opcode.SETATTR -> {
@@ -83,6 +88,14 @@ public final class OwnChanges {
       case Opcode.FALLOCATE, Opcode.SETXATTR, Opcode.REMOVEXATTR ->
           change.inodes.add(request.node());
       default -> {}
+    }
+    if (request.opcode() != Opcode.WRITE) {
+      removedLinks.changing(change.inodes, request.pid());
+    }
+    // These are the name of an unlink and the target of a rename.
+    Attributes removed = change.names.isEmpty() ? null : change.names.getLast().before();
+    if (removed != null && removed.getLinks() > 1 && !Modes.isDirectory(removed)) {
+      removedLinks.add(removed.getInode(), request.pid());
     }
     return change;
   }

@@ -35,10 +35,13 @@ final class FileRequests {
   /** Null unless the volume is shared. */
   private final @Nullable SharedMount sharing;
 
+  private final ClearedRanges cleared;
+
   /** Set before the first request. */
   private boolean distrustsPages;
 
-  FileRequests(@Nullable SharedMount sharing) {
+  FileRequests(@Nullable SharedMount sharing, ClearedRanges cleared) {
+    this.cleared = cleared;
     this.sharing = sharing;
   }
 
@@ -86,7 +89,6 @@ final class FileRequests {
       sharing.files().awaitFirstContent(request.node());
     }
     boolean mayKeepCache = files.open(request.node());
-
     if (sharing != null && sharing.pages().isDropper(request)) {
       // A process that waits for a FLUSH cannot be killed, and the shell must end with this one.
       long handle = sharing.pages().nextHandle() << NUMBER_SHIFT;
@@ -167,10 +169,13 @@ final class FileRequests {
         Privileges.drop(files, inode, (body.getInt(20) & FUSE_WRITE_KILL_SUIDGID) != 0);
       }
       ByteBuffer data = body.slice(WRITE_HEADER_BYTES, body.getInt(16));
-      // The kernel would take a short write of mapped pages for a complete one.
-      return isAppend
-          ? files.append(inode, data)
-          : files.write(inode, body.getLong(8), data, !request.isPageWriteBack());
+      long offset = body.getLong(8);
+      if (request.isPageWriteBack()) {
+        // The kernel would take a short write of mapped pages for a complete one.
+        return cleared.writeBack(
+            inode, offset, data, () -> files.write(inode, offset, data, false));
+      }
+      return isAppend ? files.append(inode, data) : files.write(inode, offset, data, true);
     } catch (RuntimeException e) {
       files.writeFailed(inode, request.isPageWriteBack());
       if (sharing != null) {

@@ -9,6 +9,7 @@ import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.memory.Budget;
 import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.mount.posix.MappedPages;
 import dev.trivet.mount.shared.SharedMount;
 import dev.trivet.proto.resume.LockRequest;
 import dev.trivet.proto.resume.SavedLock;
@@ -39,6 +40,7 @@ final class LockRequests {
   private final SharedMount mount;
   private final FileLocks locks;
   private final KernelChannel kernel;
+  private final MappedPages mapped;
   private final LongConsumer fetchPages;
   private final Budget.Share slots = WAITERS.share();
 
@@ -55,7 +57,12 @@ final class LockRequests {
    * @param fetchPages has the kernel write back the mapped pages of an inode
    */
   LockRequests(
-      VolumeSession session, SharedMount mount, KernelChannel kernel, LongConsumer fetchPages) {
+      VolumeSession session,
+      SharedMount mount,
+      KernelChannel kernel,
+      MappedPages mapped,
+      LongConsumer fetchPages) {
+    this.mapped = mapped;
     this.session = session;
     this.mount = mount;
     this.locks = mount.files().locks();
@@ -83,6 +90,13 @@ final class LockRequests {
     ProcessLock wanted = parse(request.body());
     boolean isUnlock = request.body().getInt(32) == F_UNLCK;
     request.reply();
+    // The downgrade that may begin a use as shared memory fetches the pages itself.
+    if (!wanted.range().getIsExclusive()
+        && (isUnlock || !locks.isDowngrade(inode, wanted))
+        && locks.mayGuardStores(
+            inode, lock -> lock.owner() == wanted.owner() && lock.overlaps(wanted.range()))) {
+      mapped.fetchForUnlock();
+    }
     if (isUnlock) {
       locks.unlock(inode, wanted.owner(), wanted.range());
       return;
@@ -101,6 +115,20 @@ final class LockRequests {
       if (request.defer()) {
         start(waiter.setLock(wanted.save(inode)).setWaits(waits).build(), request.pid());
       }
+    }
+  }
+
+  /**
+   * A close ({@code fuse_flush_in}) may end a lock that guards other files. The kernel has written
+   * back the pages of this one.
+   */
+  void beforeClose(Request request) {
+    long inode = request.node();
+    long handle = request.body().getLong(0);
+    long owner = request.body().getLong(16);
+    if (mapped.files().containsOtherThan(inode)
+        && locks.mayGuardStores(inode, lock -> lock.owner() == owner || lock.handle() == handle)) {
+      mapped.fetchForUnlock();
     }
   }
 

@@ -1,19 +1,26 @@
 package dev.trivet.mount.internal.requests;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.CreationMask;
+import dev.trivet.files.internal.sharing.SharedVolume;
 import dev.trivet.mount.internal.caches.CacheTimes;
+import dev.trivet.mount.internal.caches.ChangedName;
+import dev.trivet.mount.internal.caches.EqualRenames;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.OpenFlags;
+import dev.trivet.mount.shared.SharedMount;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Requests about names. The kernel lets one of them at a time change a directory. */
 final class NameRequests {
@@ -22,7 +29,13 @@ final class NameRequests {
   private final FileRequests opened;
   private final CacheTimes times;
 
-  NameRequests(FileRequests opened, CacheTimes times) {
+  /** Null unless the volume is shared. */
+  private final @Nullable SharedMount sharing;
+
+  private final EqualRenames renames = new EqualRenames();
+
+  NameRequests(FileRequests opened, CacheTimes times, @Nullable SharedMount sharing) {
+    this.sharing = sharing;
     this.opened = opened;
     this.times = times;
   }
@@ -30,10 +43,39 @@ final class NameRequests {
   void lookup(FileSystem files, Request request) {
     ByteString name = name(request.body());
     Attributes found = files.lookup(request.node(), name);
+    if (sharing != null && !sharing.isAlone()) {
+      ChangedName looked = new ChangedName(request.node(), name);
+      long inode = found == null ? 0 : found.getInode();
+      boolean hadOtherName = inode != 0 && awaitOtherName(sharing, looked, inode);
+      if (renames.mustRestart(files, request.pid(), looked, inode, hadOtherName)) {
+        throw new ErrnoException(Errno.ESTALE);
+      }
+    }
     if (found == null) {
       Answers.noEntry(request.reply(), times.ofName(files, request.node(), name, null));
     } else {
       var _ = putEntry(files, request, name, found);
+    }
+  }
+
+  /** Returns true if the kernel had an inode cached under a name that it has lost. */
+  private static boolean awaitOtherName(SharedMount mount, ChangedName name, long inode) {
+    SharedVolume volume = mount.files().sharing();
+    boolean isCached =
+        volume.hasOutdatedName(
+            each ->
+                each.inode() == inode && !name.equals(new ChangedName(each.parent(), each.name())));
+    if (isCached) {
+      // All of them, because the kernel starts a call again only once.
+      volume.awaitExpired(_ -> true);
+    }
+    return isCached;
+  }
+
+  /** Must see each request before it is handled. */
+  void observe(Request request) {
+    if (sharing != null) {
+      ChangedName.allIn(request).forEach(renames::changing);
     }
   }
 

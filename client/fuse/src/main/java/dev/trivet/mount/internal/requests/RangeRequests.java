@@ -1,6 +1,7 @@
 package dev.trivet.mount.internal.requests;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.mount.internal.caches.KernelVersion;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.AssumedData;
@@ -30,6 +31,15 @@ final class RangeRequests {
   private static final long MAX_COPIED_BYTES = 1 << 30;
 
   private final AssumedData assumedData = new AssumedData();
+  private final ClearedRanges cleared;
+
+  /** Before Linux 5.16, the kernel keeps the old size of a file that a copy has extended. */
+  private final boolean mayExtendByCopy;
+
+  RangeRequests(ClearedRanges cleared, KernelVersion linux) {
+    this.cleared = cleared;
+    this.mayExtendByCopy = linux.isAtLeast(5, 16);
+  }
 
   /** {@code fuse_fallocate_in}. */
   void allocate(FileSystem files, Request request) {
@@ -46,16 +56,21 @@ final class RangeRequests {
     if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) {
       PunchHole.Builder punch =
           PunchHole.newBuilder().setInode(request.node()).setOffset(offset).setLength(length);
-      files.punchHole(punch.build());
+      cleared.clear(request.node(), offset, length, () -> files.punchHole(punch.build()));
     } else {
-      files.allocate(
+      Allocate range =
           Allocate.newBuilder()
               .setInode(request.node())
               .setOffset(offset)
               .setLength(length)
               .setKeepSize((mode & FALLOC_FL_KEEP_SIZE) != 0)
               .setZero((mode & FALLOC_FL_ZERO_RANGE) != 0)
-              .build());
+              .build();
+      if (range.getZero()) {
+        cleared.clear(request.node(), offset, length, () -> files.allocate(range));
+      } else {
+        files.allocate(range);
+      }
     }
     request.reply();
   }
@@ -104,12 +119,16 @@ final class RangeRequests {
     }
 
     requireRange(targetOffset, length);
+    long target = body.getLong(16);
+    if (!mayExtendByCopy && targetOffset + length > files.attributes(target).getSizeBytes()) {
+      throw new ErrnoException(Errno.EOPNOTSUPP);
+    }
 
     CopyRange range =
         CopyRange.newBuilder()
             .setSourceInode(request.node())
             .setSourceOffset(sourceOffset)
-            .setTargetInode(body.getLong(16))
+            .setTargetInode(target)
             .setTargetOffset(targetOffset)
             .setLength(length)
             .build();

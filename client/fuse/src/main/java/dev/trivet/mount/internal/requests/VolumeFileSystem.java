@@ -23,6 +23,7 @@ import dev.trivet.mount.memory.Budget;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
+import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.posix.MappedPages;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
@@ -33,6 +34,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,10 +63,11 @@ public final class VolumeFileSystem implements RequestHandler {
   private final FileRequests bytes;
 
   private final AttributeRequests attributes;
-  private final RangeRequests ranges = new RangeRequests();
+  private final RangeRequests ranges;
   private final XattrRequests xattrs = new XattrRequests();
   private final DirectoryRequests directories;
   private final MappedPages mapped = new MappedPages();
+  private final ClearedRanges cleared = new ClearedRanges(mapped.files());
   private final Budget.Share writeBytes = WRITE_BYTES.share();
   private volatile Duration stuckLimit = RequestHandler.super.stuckLimit();
 
@@ -73,6 +76,9 @@ public final class VolumeFileSystem implements RequestHandler {
 
   /** Null if the volume is shared; set before the first request. */
   private volatile @Nullable ExclusiveCache cache;
+
+  /** Null before the kernel is connected, and once the pages of a fenced mount are dropped. */
+  private final AtomicReference<@Nullable KernelChannel> pageCache = new AtomicReference<>();
 
   /** Of the previous process; they are taken on once the kernel is connected. */
   private List<LockRequest> inheritedLockRequests = List.of();
@@ -92,12 +98,14 @@ public final class VolumeFileSystem implements RequestHandler {
     this.session = session;
     this.observer = observer;
     this.source = source;
-    this.bytes = new FileRequests(source instanceof SharedMount shared ? shared : null);
+    SharedMount sharing = source instanceof SharedMount shared ? shared : null;
+    this.bytes = new FileRequests(sharing, cleared);
+    this.ranges = new RangeRequests(cleared, KernelVersion.running());
     VolumeFiles exclusive = exclusiveFiles();
     CacheTimes times = new CacheTimes(exclusive, KernelVersion.running());
     this.attributes = new AttributeRequests(times);
     this.directories = new DirectoryRequests(times, exclusive != null);
-    this.names = new NameRequests(bytes, times);
+    this.names = new NameRequests(bytes, times, sharing);
   }
 
   private @Nullable VolumeFiles exclusiveFiles() {
@@ -157,6 +165,7 @@ public final class VolumeFileSystem implements RequestHandler {
     FileSystem files = source.enter();
     observer.begin(request);
     bytes.begin(request);
+    names.observe(request);
     try {
       respond(files, request, hasMappedPages);
     } finally {
@@ -306,13 +315,19 @@ public final class VolumeFileSystem implements RequestHandler {
       case Opcode.FALLOCATE -> ranges.allocate(files, request);
       case Opcode.LSEEK -> ranges.seek(files, request, hasMappedPages);
       case Opcode.COPY_FILE_RANGE -> ranges.copy(files, request);
-      case Opcode.FLUSH -> bytes.flush(files, request);
+      case Opcode.FLUSH -> {
+        if (locks != null) {
+          locks.beforeClose(request);
+        }
+        bytes.flush(files, request);
+      }
       case Opcode.FSYNC -> bytes.sync(files, request);
       case Opcode.RELEASE -> bytes.release(files, request);
       case Opcode.OPENDIR -> directories.open(files, request);
       case Opcode.READDIR -> directories.read(files, request, false);
       case Opcode.READDIRPLUS -> directories.read(files, request, true);
       case Opcode.FSYNCDIR -> directories.sync(files, request);
+      case Opcode.SYNCFS -> syncVolume(files, request);
       case Opcode.RELEASEDIR -> directories.release(request);
       case Opcode.GETLK -> Objects.requireNonNull(locks).test(request);
       case Opcode.SETLK -> Objects.requireNonNull(locks).set(request, false);
@@ -328,6 +343,14 @@ public final class VolumeFileSystem implements RequestHandler {
     return true;
   }
 
+  /** The kernel has written back the mapped pages before it sends this. */
+  private void syncVolume(FileSystem files, Request request) {
+    if (!mapped.isFetching(request)) {
+      files.syncDirectory(FileTypes.ROOT);
+    }
+    request.reply();
+  }
+
   @Override
   public void forget(long inode) {
     source.forget(inode);
@@ -341,6 +364,8 @@ public final class VolumeFileSystem implements RequestHandler {
   @Override
   public void connected(KernelChannel kernel) {
     mapped.connect(kernel);
+    cleared.connect(kernel);
+    pageCache.set(kernel);
     KernelListings listings = directories.connect(kernel);
     VolumeFiles exclusive = exclusiveFiles();
     cache = exclusive == null ? null : new ExclusiveCache(kernel, session, exclusive);
@@ -349,7 +374,11 @@ public final class VolumeFileSystem implements RequestHandler {
       shared.connectListings(listings);
       locks =
           new LockRequests(
-              session, shared, kernel, inode -> mapped.fetch(inode, this::attributesIfReadable));
+              session,
+              shared,
+              kernel,
+              mapped,
+              inode -> mapped.fetch(inode, this::attributesIfReadable));
       inheritedLockRequests.forEach(locks::start);
     }
     listings.inherit(inheritedListings);
@@ -386,9 +415,19 @@ public final class VolumeFileSystem implements RequestHandler {
     expireRoot();
   }
 
-  /** As {@link ExclusiveCache#checkSession}. */
+  /** As {@link ExclusiveCache#checkSession}. Also drops the open files' pages after a fence. */
   public void checkSession() {
     withCache(ExclusiveCache::checkSession);
+    KernelChannel kernel = session.isFenced() ? pageCache.getAndSet(null) : null;
+    VolumeFiles files = source instanceof SharedMount shared ? shared.files() : exclusiveFiles();
+    if (kernel != null && files != null) {
+      // Every request fails at once now, so none holds a page for long.
+      Thread.ofPlatform()
+          .daemon()
+          .name("volume-fenced-pages")
+          .start(
+              () -> files.openFiles().all().forEach(file -> kernel.dropPages(file.number(), 0, 0)));
+    }
   }
 
   /** As {@link ExclusiveCache#expireRoot}, for a connection that is about to end. */

@@ -8,6 +8,7 @@ import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.proto.files.SetXattr;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -62,22 +63,31 @@ final class XattrRequests {
     if (isAcl(name)) {
       setAcl(files, request, name, value);
     } else {
-      requireSettable(files, request.node(), name, body.getInt(4));
-      files.setXattr(request.node(), name, value);
+      requireSettable(name);
+      SetXattr.Builder change = change(request, name, value);
+      int flags = body.getInt(4);
+      if ((flags & XATTR_CREATE) != 0 && (flags & XATTR_REPLACE) != 0) {
+        throw new ErrnoException(
+            files.xattrs(request.node()).get(name) == null ? Errno.ENODATA : Errno.EEXIST);
+      }
+      if ((flags & (XATTR_CREATE | XATTR_REPLACE)) != 0) {
+        change.setExists((flags & XATTR_REPLACE) != 0);
+      }
+      files.setXattr(change.build());
     }
     request.reply();
   }
 
-  private static void requireSettable(FileSystem files, long inode, ByteString name, int flags) {
+  private static SetXattr.Builder change(Request request, ByteString name, ByteString value) {
+    return SetXattr.newBuilder().setInode(request.node()).setName(name).setValue(value);
+  }
+
+  private static void requireSettable(ByteString name) {
     if (NAMESPACES.stream().noneMatch(name::startsWith)) {
       throw new ErrnoException(Errno.EOPNOTSUPP);
     }
     if (NAMESPACES.contains(name)) {
       throw new ErrnoException(Errno.EINVAL);
-    }
-    boolean exists = files.xattrs(inode).get(name) != null;
-    if ((flags & (exists ? XATTR_CREATE : XATTR_REPLACE)) != 0) {
-      throw new ErrnoException(exists ? Errno.EEXIST : Errno.ENODATA);
     }
   }
 
@@ -87,7 +97,7 @@ final class XattrRequests {
       throw new ErrnoException(Errno.EINVAL);
     }
     if (name.equals(PosixAcl.DEFAULT)) {
-      files.setXattr(request.node(), name, value);
+      files.setXattr(change(request, name, value).build());
       return;
     }
     // An older kernel does not say whether the caller is in the file's group.

@@ -10,6 +10,7 @@ import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.SetAttributes;
+import dev.trivet.proto.files.SetXattr;
 import dev.trivet.xattr.Xattrs;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -152,7 +153,12 @@ public final class Inodes {
               file.getInode(),
               () -> {
                 if (value != null) {
-                  files.setXattr(file.getInode(), name, value);
+                  files.setXattr(
+                      SetXattr.newBuilder()
+                          .setInode(file.getInode())
+                          .setName(name)
+                          .setValue(value)
+                          .build());
                 } else if (!files.removeXattr(file.getInode(), name)) {
                   throw new ErrnoException(Errno.ENODATA);
                 }
