@@ -69,9 +69,7 @@ final class RecoverCommand implements Callable<Integer> {
   @Option(
       names = "--bump-revision",
       paramLabel = "COUNT",
-      description =
-          "Raise the revision of the keys by this much and compact their history, so that no"
-              + " revision or fencing token is used twice.")
+      description = "Skip this many more revisions of the keys, for a clock that is behind.")
   private long revisionBump;
 
   @Option(
@@ -108,11 +106,6 @@ final class RecoverCommand implements Callable<Integer> {
     try (Recovery recovery = prepare(() -> Recovery.prepare(data, revisionBump, this::moved))) {
       describe(
           recovery.report(), output.isJson() || output.isValue() ? output::hint : output::line);
-      if (revisionBump == 0) {
-        output.hint(
-            "warning: without --bump-revision, revisions and lock tokens that only the lost members"
-                + " had stored are issued again");
-      }
       if (!isDryRun) {
         confirm(recovery.report().getMember());
         recovery.commit();

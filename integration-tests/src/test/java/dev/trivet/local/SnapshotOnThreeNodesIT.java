@@ -68,7 +68,7 @@ final class SnapshotOnThreeNodesIT {
 
       RangeResponse restored = client.keys().range(all());
       assertThat(restored.getKvsList()).isEqualTo(saved.getKvsList());
-      assertThat(restored.getHeader().getRevision()).isEqualTo(saved.getHeader().getRevision());
+      assertThat(restored.getHeader().getRevision()).isGreaterThan(saved.getHeader().getRevision());
       assertThatThrownBy(() -> client.snapshots().restore(file, _ -> {}))
           .isInstanceOfSatisfying(
               TrivetException.class,

@@ -98,13 +98,11 @@ final class RecoverIT {
             "member n1 of cluster " + formerId,
             "last log entry: index ",
             "members to drop: n2, n3",
-            "missing extents: 1\nlost blob photos/cat.jpg\nwarning: without --bump-revision",
-            "are issued again\ndry run");
+            "missing extents: 1\nlost blob photos/cat.jpg\ndry run");
     String recover = blocks.next();
     assertThat(run(recover, "yes\n").output()).contains("not confirmed");
     assertThat(succeed(recover, " n1\r\n"))
-        .contains("of cluster " + formerId, "n1 is now the only member")
-        .doesNotContain("without --bump-revision");
+        .contains("of cluster " + formerId, "n1 is now the only member");
 
     cluster.startAll();
     await()
@@ -122,7 +120,8 @@ final class RecoverIT {
     survivor.kill();
     assertThat(client.cluster().status().getClusterId()).isNotEqualTo(formerId);
     assertThat(succeed("trivet get key", "")).contains("value");
-    assertThat(client.keys().put("key", "new").getHeader().getRevision()).isEqualTo(1_000_000_003);
+    assertThat(client.keys().put("key", "new").getHeader().getRevision())
+        .isGreaterThan(1_000_000_000);
     var _ = succeed("trivet blob cp trivet:photos/kept kept", "");
     assertThat(directory.resolve("kept")).hasBinaryContent(content(2));
   }

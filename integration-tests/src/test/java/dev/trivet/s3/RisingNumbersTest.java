@@ -3,11 +3,21 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.proto.etcd.WatchGrpc;
+import dev.trivet.proto.etcd.WatchRequest;
+import dev.trivet.proto.etcd.WatchResponse;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RisingNumbersTest {
-  private static final String BUMP = " --bump-revision 1000";
+  private static final long SAVED_REVISION = 2;
+  private static final long BUMP = 1_000_000_000_000L;
 
   private final Path directory;
   private final WebhookReceiver receiver;
@@ -55,49 +66,34 @@ final class RisingNumbersTest {
     try (InProcessNode standby = new InProcessNode(directory.resolve("standby"))) {
       standby.run(0, "standby follow --once" + repo);
       standby.run(2, "standby promote --bump-revision -1");
-      assertThat(standby.run(0, "standby promote" + BUMP)).doesNotContain("warning");
-      standby.run(0, "standby promote" + BUMP);
+      standby.run(0, "standby promote");
+      long promoted = standby.client.cluster().status().getRevision();
+      standby.run(0, "standby promote");
+      assertThat(standby.client.cluster().status().getRevision()).isEqualTo(promoted);
 
       assertAbove(write(standby), lostEvent);
-      assertRevisionWasRaisedOnce(standby);
+      var _ = assertContinuesAbove(standby, lostToken);
     }
   }
 
   @Test
   void afterEachOfTwoRestoresFromOneBackup() throws IOException {
     WebhookReceiver.Received first;
+    long firstToken;
     try (InProcessNode node = new InProcessNode(directory.resolve("restored"))) {
-      node.run(0, "backup restore" + repo + BUMP);
+      node.run(0, "backup restore" + repo);
       first = write(node);
 
       assertAbove(first, lostEvent);
-      assertRevisionWasRaisedOnce(node);
+      firstToken = assertContinuesAbove(node, lostToken);
     }
     try (InProcessNode node = new InProcessNode(directory.resolve("parts"))) {
-      node.run(2, "backup restore --bucket photos" + repo + BUMP);
+      node.run(2, "backup restore --bucket photos" + repo + " --bump-revision 1");
       node.run(0, "backup restore --bucket photos" + repo);
-      node.run(0, "snapshot restore " + directory.resolve("keys") + BUMP);
+      node.run(0, "snapshot restore " + directory.resolve("keys") + " --bump-revision " + BUMP);
 
       assertAbove(write(node), first);
-      assertRevisionWasRaisedOnce(node);
-    }
-  }
-
-  @Test
-  void aCommandThatKeepsTheRevisionSaysThatTokensAreIssuedAgain() throws IOException {
-    for (String command :
-        List.of(
-            "backup restore" + repo,
-            "snapshot restore " + directory.resolve("keys"),
-            "standby promote")) {
-      try (InProcessNode node = new InProcessNode(Files.createTempDirectory(directory, "kept"))) {
-        if (command.startsWith("standby")) {
-          node.run(0, "standby follow --once" + repo);
-        }
-
-        assertThat(node.run(0, command)).contains("--bump-revision", "are issued again");
-        assertThat(nextRevision(node)).isLessThan(lostToken);
-      }
+      assertThat(assertContinuesAbove(node, firstToken)).isGreaterThan(firstToken + BUMP);
     }
   }
 
@@ -122,10 +118,55 @@ final class RisingNumbersTest {
     }
   }
 
-  private void assertRevisionWasRaisedOnce(InProcessNode node) {
-    assertThat(nextRevision(node)).isGreaterThan(lostToken).isEqualTo(1003);
-    assertThat(node.run(0, "get key -o value")).contains("saved");
-    assertThat(node.run(3, "get key --rev " + lostToken)).contains("compacted");
+  /** Returns the first new token. */
+  private static long assertContinuesAbove(InProcessNode node, long lost) {
+    long token = nextRevision(node);
+    assertThat(token).isGreaterThan(lost);
+    assertThat(node.run(0, "get key -o value --rev " + SAVED_REVISION)).contains("saved");
+    assertThat(node.run(0, "get key -o value --rev " + (token - 1))).contains("saved");
+    assertThat(node.run(3, "get key --rev " + lost)).contains("compacted");
+    assertThat(watchFrom(node, lost + 1).next().getCompactRevision()).isEqualTo(token - 1);
+    assertThat(revisionsUntil(token, watchFrom(node, 1))).containsExactly(SAVED_REVISION, token);
+    assertThat(revisionsUntil(token, watchFrom(node, token - 1))).containsExactly(token);
+    await().until(() -> node.client.cluster().status().getMembers(0).getKeyHistoryRevisions() == 3);
+    return token;
+  }
+
+  /** The responses after the one that confirms a watch of all keys. */
+  private static Iterator<WatchResponse> watchFrom(InProcessNode node, long revision) {
+    BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    WatchRequest.Builder request = WatchRequest.newBuilder();
+    request.getCreateRequestBuilder().setKey(all).setRangeEnd(all).setStartRevision(revision);
+    WatchGrpc.newStub(node.client.channel())
+        .watch(
+            new StreamObserver<>() {
+              @Override
+              public void onNext(WatchResponse response) {
+                responses.add(response);
+              }
+
+              @Override
+              public void onError(Throwable failure) {}
+
+              @Override
+              public void onCompleted() {}
+            })
+        .onNext(request.build());
+    return Stream.generate(() -> await().until(responses::poll, Objects::nonNull))
+        .filter(each -> !each.getCreated())
+        .iterator();
+  }
+
+  private static List<Long> revisionsUntil(long last, Iterator<WatchResponse> responses) {
+    List<Long> revisions = new ArrayList<>();
+    while (!revisions.contains(last)) {
+      responses
+          .next()
+          .getEventsList()
+          .forEach(each -> revisions.add(each.getKv().getModRevision()));
+    }
+    return revisions;
   }
 
   /** A fencing token is the revision of a write. */

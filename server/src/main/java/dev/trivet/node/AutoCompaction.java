@@ -14,6 +14,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.keys.KeyQueries;
+import dev.trivet.state.keys.RevisionGaps;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -37,6 +38,9 @@ final class AutoCompaction implements AutoCloseable {
   private static final int SAMPLES_PER_PERIOD = 24;
   private static final long REVISION_MODE_MILLIS = Duration.ofMinutes(5).toMillis();
   private static final long PROPOSAL_SECONDS = 10;
+
+  /** A history of this length is worth searching for skipped revisions. */
+  private static final long MAX_WITHOUT_GAP = 100_000;
 
   /** Root exists whenever authentication is on. */
   private static final Asker ROOT = Asker.newBuilder().setUser("root").build();
@@ -89,9 +93,13 @@ final class AutoCompaction implements AutoCloseable {
     try (ReadView view = store.view()) {
       revision = Counter.REVISION.in(view);
       compacted = Counter.COMPACTED_REVISION.in(view);
+      if (revision - compacted < MAX_WITHOUT_GAP) {
+        historyRevisions = Math.max(0, revision - compacted);
+      } else {
+        historyRevisions = RevisionGaps.countKept(view);
+      }
       isReadOnly = Counter.CORRUPT_ALARMS.in(view) > 0 || StandbyState.isActive(view);
     }
-    historyRevisions = Math.max(0, revision - compacted);
     historyBytes = KeyQueries.historyBytes(store, compacted);
     advance(new Sample(nowMillis, revision));
     // Revision 1 is the empty store, which has no history. Apply would reject the other cases.

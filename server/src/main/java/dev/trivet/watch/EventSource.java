@@ -11,11 +11,15 @@ public interface EventSource {
    * once is split into fragments, and a fragment that is not its last one ends the list.
    *
    * @param fromSub the number of events of {@code fromRevision} to skip
-   * @return empty if {@code fromRevision} is a future revision
+   * @return empty if {@code fromRevision} is a future revision; if it is in a gap, the revisions
+   *     after that
    * @throws dev.trivet.errors.TrivetException COMPACTED if {@code fromRevision} is below {@link
    *     #compactedRevision}
    */
   List<KeysChanged> read(long fromRevision, int fromSub, int maxEvents);
+
+  /** As {@link dev.trivet.state.keys.RevisionGaps#endOf}. */
+  long endOfGap(long revision);
 
   /** The oldest revision that can be read. */
   long compactedRevision();

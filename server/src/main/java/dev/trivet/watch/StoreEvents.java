@@ -3,6 +3,7 @@ package dev.trivet.watch;
 import dev.trivet.state.entry.Change.KeysChanged;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.keys.EventLog;
+import dev.trivet.state.keys.RevisionGaps;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.util.List;
@@ -19,6 +20,13 @@ public final class StoreEvents implements EventSource {
   public List<KeysChanged> read(long fromRevision, int fromSub, int maxEvents) {
     try (ReadView view = store.view()) {
       return EventLog.read(view, fromRevision, fromSub, maxEvents);
+    }
+  }
+
+  @Override
+  public long endOfGap(long revision) {
+    try (ReadView view = store.view()) {
+      return RevisionGaps.endOf(view, revision);
     }
   }
 

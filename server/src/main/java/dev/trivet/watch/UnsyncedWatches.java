@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.state.entry.Change.KeysChanged;
+import dev.trivet.state.keys.RevisionGaps;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -81,7 +82,7 @@ final class UnsyncedWatches {
     return hasMore && !unsynced.isEmpty();
   }
 
-  /** Returns null if the watch has ended. */
+  /** Returns null if the watch has ended, or has passed a gap. */
   private @Nullable Batch read(Watch watch, long seen) {
     try {
       WatchCursor watchCursor = watch.place();
@@ -96,9 +97,8 @@ final class UnsyncedWatches {
       if (batch.isEmpty()
           || watchCursor.isBefore(
               new WatchCursor(batch.getFirst().revision(), batch.getFirst().from()))) {
-        // Continuing would skip events.
-        throw ErrorCode.INTERNAL.exception(
-            "revision " + watch.next() + " cannot be read though " + seen + " is applied");
+        passGap(watch, seen);
+        return null;
       }
       return new Batch(batch);
     } catch (RuntimeException e) {
@@ -114,6 +114,21 @@ final class UnsyncedWatches {
         watch.end(sink -> sink.onFailed(ErrorCode.INTERNAL.exception(e.toString(), e)));
       }
       return null;
+    }
+  }
+
+  /** A watcher that starts in a gap may have seen a lost revision, and must read the keys again. */
+  private void passGap(Watch watch, long seen) {
+    long end = source.endOfGap(watch.next());
+    long length = end + 1 - watch.next();
+    if (watch.isAtRequestedStart() && length > 1) {
+      watch.end(sink -> sink.onCompacted(end));
+    } else if (length >= (watch.isAtRequestedStart() ? 1 : RevisionGaps.MIN_LENGTH)) {
+      watch.markUnsynced(end);
+    } else {
+      // Continuing would skip events.
+      throw ErrorCode.INTERNAL.exception(
+          "revision " + watch.next() + " cannot be read though " + seen + " is applied");
     }
   }
 

@@ -16,6 +16,10 @@ public final class Watch {
   private final Set<ByteString> keys;
   private final WatchSink sink;
   private final boolean isLate;
+
+  /** As the watcher named it; 0 if it began at the current revision. */
+  private final long requestedRevision;
+
   // Held while the sink is called, so that nothing comes after cancel() has returned.
   private final ReentrantLock delivery = new ReentrantLock();
   private volatile boolean isOver;
@@ -29,11 +33,12 @@ public final class Watch {
   /**
    * @param isLate whether the start revision was already compacted when the watch was created
    */
-  Watch(WatchHub hub, Interest interest, long startRevision, boolean isLate, WatchSink sink) {
+  Watch(WatchHub hub, Interest interest, long requestedRevision, boolean isLate, WatchSink sink) {
     this.hub = hub;
+    this.requestedRevision = requestedRevision;
     this.interest = interest;
     this.keys = interest.keys();
-    this.next = WatchCursor.at(startRevision);
+    this.next = WatchCursor.at(hub.first(requestedRevision));
     this.isLate = isLate;
     this.sink = sink;
   }
@@ -86,6 +91,10 @@ public final class Watch {
 
   void flush() {
     sink.flush();
+  }
+
+  boolean isAtRequestedStart() {
+    return next.equals(WatchCursor.at(requestedRevision));
   }
 
   boolean isLate() {

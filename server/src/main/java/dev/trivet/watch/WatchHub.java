@@ -128,13 +128,14 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
       throw ErrorCode.TOO_MANY_REQUESTS.exception();
     }
     boolean isLate = startRevision != 0 && startRevision < source.compactedRevision();
-    Watch watch = new Watch(this, interest, first(startRevision), isLate, sink);
+    Watch watch = new Watch(this, interest, startRevision, isLate, sink);
     arriving.add(watch);
     wake();
     return watch;
   }
 
-  private long first(long startRevision) {
+  /** The first revision of a watch that was requested with this start. */
+  long first(long startRevision) {
     return startRevision == 0
         ? source.currentRevision() + 1
         : Math.max(FIRST_REVISION, startRevision);

@@ -75,9 +75,12 @@ final class ClusterRecoveryTest {
     ByteString key = ByteString.copyFromUtf8("last-key");
     assertThat(keys().range(RangeRequest.newBuilder().setKey(key).build()).getCount()).isOne();
     assertThat(keys().put(PutRequest.newBuilder().setKey(key).build()).getHeader().getRevision())
-        .isEqualTo(1_003);
+        .isGreaterThan(1_000_000_000);
+    assertThat(
+            keys().range(RangeRequest.newBuilder().setKey(key).setRevision(2).build()).getCount())
+        .isOne();
     assertThatThrownBy(
-            () -> keys().range(RangeRequest.newBuilder().setKey(key).setRevision(2).build()))
+            () -> keys().range(RangeRequest.newBuilder().setKey(key).setRevision(3).build()))
         .hasMessageContaining("compacted");
   }
 
@@ -150,7 +153,7 @@ final class ClusterRecoveryTest {
     RecoveryReport second = recover(copy, 0);
     assertThat(second.getWarningsList()).isEmpty();
     assertThat(second.getLastIndex()).isEqualTo(first.getLastIndex() + 1);
-    assertThat(second.getRevision()).isEqualTo(first.getRevision());
+    assertThat(second.getRevision()).isGreaterThan(first.getRevision());
     Folders.deleteTree(copy);
   }
 

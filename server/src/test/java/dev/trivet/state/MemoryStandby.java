@@ -188,7 +188,14 @@ public final class MemoryStandby {
 
   /** Also lets the former standby finish its background work, which must leave it consistent. */
   public void promote() {
+    long saved = read(Counter.REVISION::in);
     send(StandbyStep.newBuilder().setPromote(Promotion.newBuilder().setAllowEmpty(true)).build());
+    long promoted = read(Counter.REVISION::in);
+    assertThat(promoted).isGreaterThan(saved);
+    Set<List<Object>> expected = new HashSet<>(held);
+    expected.remove(List.of(Counter.REVISION, saved));
+    expected.add(List.of(Counter.REVISION, promoted));
+    held = expected;
     assertHolds(held);
     while (read(
         rows ->
@@ -270,9 +277,9 @@ public final class MemoryStandby {
   /** What a backup would save, and the rows that follow from it. */
   private static Set<List<Object>> content(Rows rows) {
     Set<List<Object>> content = new HashSet<>(rowsOf(rows, DERIVED));
+    content.add(List.of(Counter.REVISION, Counter.REVISION.in(rows)));
     content.add(
         List.of(
-            Counter.REVISION.in(rows),
             Counter.COMPACTED_REVISION.in(rows),
             Counter.VOLUME_COUNT.in(rows),
             Counter.AUTH_USERS.in(rows)));

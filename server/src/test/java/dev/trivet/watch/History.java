@@ -85,6 +85,11 @@ final class History implements EventSource {
   }
 
   @Override
+  public long endOfGap(long revision) {
+    return revision - 1;
+  }
+
+  @Override
   public synchronized long compactedRevision() {
     return compacted;
   }

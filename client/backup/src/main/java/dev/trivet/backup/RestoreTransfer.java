@@ -94,8 +94,7 @@ public final class RestoreTransfer {
   /**
    * Restores all that is intact. The report names what is lost, and the damage that is to blame.
    *
-   * @param revisionBump a restore of everything raises the revision by this much, and then compacts
-   *     the history
+   * @param revisionBump a restore of everything skips this many more revisions
    */
   public RestoreReport runDespiteDamage(long revisionBump) {
     return Losses.requireAnything(run(revisionBump, /* acceptsDamage= */ true));

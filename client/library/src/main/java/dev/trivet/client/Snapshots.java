@@ -111,7 +111,7 @@ public final class Snapshots {
     return restore(file, 0, progress);
   }
 
-  /** The same, but also raises the revision by {@code revisionBump} and compacts the history. */
+  /** The same, but skips {@code revisionBump} more revisions. */
   public SnapshotFile.About restore(Path file, long revisionBump, LongConsumer progress)
       throws IOException {
     SnapshotFile.About verified = SnapshotFile.verify(file);

@@ -71,10 +71,10 @@ final class SnapshotIT {
 
       RangeResponse after = range(asked);
       assertThat(after.getKvsList()).isEqualTo(before.getKvsList());
-      assertThat(after.getHeader().getRevision()).isEqualTo(before.getHeader().getRevision());
+      assertThat(after.getHeader().getRevision()).isGreaterThan(before.getHeader().getRevision());
       put(asked, PREFIX + "new", "one");
       assertThat(range(fresh.leader()).getHeader().getRevision())
-          .isEqualTo(before.getHeader().getRevision() + 1);
+          .isEqualTo(after.getHeader().getRevision() + 1);
     }
   }
 

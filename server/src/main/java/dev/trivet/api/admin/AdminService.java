@@ -36,12 +36,14 @@ import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.PlaceRecord;
 import dev.trivet.proto.peer.ObserveNodeResponse;
+import dev.trivet.proto.snapshot.SnapshotPart;
 import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.backup.BackupRuns;
+import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.internal.standby.StandbyState;
@@ -270,7 +272,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    */
   @Override
   public void restore(RestoreRequest request, StreamObserver<RestoreResponse> observer) {
-    if (!request.getPart().hasEnd()) {
+    SnapshotPart.Builder part = request.getPart().toBuilder();
+    if (part.hasEnd()) {
+      try (ReadView view = store.view()) {
+        part.getEndBuilder()
+            .setRevisionBump(LostNumbers.countFor(view, part.getEnd().getRevisionBump()));
+      }
+    } else {
       try {
         authInterceptor.caller().requireRoot();
       } catch (TrivetException refusal) {
@@ -280,7 +288,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
     Calls.answer(
         observer,
-        log.propose(Command.newBuilder().setRestore(request.getPart()).build()),
+        log.propose(Command.newBuilder().setRestore(part).build()),
         committed -> {
           var _ = Calls.accepted(committed);
           return RestoreResponse.getDefaultInstance();

@@ -33,6 +33,7 @@ import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.backup.BackupHistory;
+import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.backup.content.BackupExport;
@@ -211,9 +212,17 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     Calls.answer(
         observer,
         () -> {
-          if (!request.hasFinish()) {
-            authInterceptor.caller().requireRoot();
+          if (request.hasFinish()) {
+            RestoreStep.Builder finish = request.toBuilder();
+            try (ReadView view = store.view()) {
+              finish
+                  .getFinishBuilder()
+                  .setRevisionBump(
+                      LostNumbers.countFor(view, request.getFinish().getRevisionBump()));
+            }
+            return propose(log, finish.build());
           }
+          authInterceptor.caller().requireRoot();
           if (request.hasAddExtent()) {
             return propose(
                 log, request.toBuilder().setAddExtent(lost(request.getAddExtent())).build());

@@ -103,8 +103,7 @@ public final class Recovery implements AutoCloseable {
   /**
    * Locks a data directory and prepares its recovery.
    *
-   * @param revisionBump how far to raise the revision of the keys; if not 0, their history is
-   *     compacted
+   * @param revisionBump how many more revisions of the keys to skip
    * @throws TrivetException DATA_FOREIGN if the directory is in use or no member's; DATA_CORRUPT if
    *     no state can be read from it
    */
@@ -309,18 +308,20 @@ public final class Recovery implements AutoCloseable {
       }
     }
     sessions.forEach(session -> SessionCommands.expire(context, session));
-    if (revisionBump > 0 && StandbyState.isActive(rows)) {
-      report.addWarnings("the revision was not raised, because a standby keeps that of its backup");
-    } else if (revisionBump > 0) {
-      LostNumbers.skipRevisions(context, revisionBump);
-    }
-    // No other member applies this entry, so it needs no feature level and may read the clock.
-    LostNumbers.skipObjectNumbers(
-        context, context.get(Counter.OBJECT_VERSION), System.currentTimeMillis());
     report
         .setEndedSessions(sessions.size())
         .setLastWriteMillis(context.timeMillis())
         .setRevision(context.get(Counter.REVISION));
+    // No other member applies this entry, so it needs no feature level and may read the clock.
+    long nowMillis = System.currentTimeMillis();
+    LostNumbers.skipObjectNumbers(context, context.get(Counter.OBJECT_VERSION), nowMillis);
+    // A standby skips revisions when it is promoted, and an unfinished restore when it ends.
+    if (!StandbyState.isActive(rows) && report.getRevision() != 0) {
+      LostNumbers.skipRevisions(context, revisionBump, nowMillis);
+    } else if (revisionBump > 0) {
+      report.addWarnings(
+          "the revision was not raised, because a standby or an unfinished restore keeps that of its backup");
+    }
     store.commit(rows, position);
   }
 

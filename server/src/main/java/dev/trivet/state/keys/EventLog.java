@@ -39,9 +39,9 @@ public final class EventLog {
 
   /**
    * Reads complete revisions in order, starting at one. Returns more events than requested only to
-   * complete the last revision, and fewer if their values are large. If a revision is too large for
-   * memory, the list ends with a piece of it. Previous versions are filled in for revisions after
-   * the compacted one.
+   * complete the last revision, and fewer if their values are large or a {@linkplain RevisionGaps
+   * gap} follows. If a revision is too large for memory, the list ends with a piece of it. Previous
+   * versions are filled in for revisions after the compacted one.
    *
    * @param fromSub how many events of the first revision to skip
    * @throws dev.trivet.errors.TrivetException {@code COMPACTED} when the first revision is gone
@@ -64,7 +64,8 @@ public final class EventLog {
           }
         } else {
           read.end(true);
-          if (read.total >= maxEvents || read.bytes >= MAX_BYTES) {
+          boolean isAfterGap = read.total > 0 && change.revision() != read.revision + 1;
+          if (isAfterGap || read.total >= maxEvents || read.bytes >= MAX_BYTES) {
             return read.changes;
           }
         }

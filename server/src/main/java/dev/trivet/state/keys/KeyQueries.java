@@ -52,6 +52,9 @@ public final class KeyQueries {
     if (request.getRevision() > 0 && request.getRevision() < Counter.COMPACTED_REVISION.in(rows)) {
       throw ErrorCode.COMPACTED.exception();
     }
+    if (request.getRevision() < now && RevisionGaps.isLost(rows, request.getRevision())) {
+      throw ErrorCode.COMPACTED.exception();
+    }
   }
 
   private static void walk(Rows rows, RangeRequest request, long now, KeyWalk.Visitor visitor) {

@@ -86,7 +86,7 @@ public final class SnapshotCommand {
       name = "restore",
       description = "Restore a snapshot into a cluster that has no keys.",
       footer = {
-        "Revisions and users are preserved, and authentication is enabled if it was"
+        "History and users are preserved, and authentication is enabled if it was"
             + " before. If the restore is interrupted, run it again.",
         "Example: trivet snapshot restore keys.snapshot"
       })
@@ -101,7 +101,6 @@ public final class SnapshotCommand {
           output,
           "restored",
           client.snapshots().restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
-      bump.warnIfAbsent(output);
       return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file, e);

@@ -99,7 +99,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
       }
       output.show(() -> report, () -> List.of(report.getBackupId()), () -> print(report, target));
       if (isEverything) {
-        bump.warnIfAbsent(output);
         hintAtDefinitions(repository.summary(report.getBackupId()));
       }
       if (report.getUnusableAccessKeys() > 0) {

@@ -14,6 +14,7 @@ import dev.trivet.proto.standby.internal.StandbyStatus;
 import dev.trivet.proto.standby.internal.StandbyStatus.Phase;
 import dev.trivet.proto.standby.internal.StandbyStep;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -86,9 +87,13 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     Calls.answer(
         observer,
         () -> {
+          Promotion.Builder promotion = request.toBuilder();
+          try (ReadView view = store.view()) {
+            promotion.setRevisionBump(LostNumbers.countFor(view, request.getRevisionBump()));
+          }
           for (int poll = 0; poll < PROMOTION_POLLS; poll++) {
             StandbyStatus status =
-                propose(StandbyStep.newBuilder().setPromote(request)).getStatus();
+                propose(StandbyStep.newBuilder().setPromote(promotion)).getStatus();
             if (status.getPhase() == Phase.PROMOTED) {
               return status;
             }

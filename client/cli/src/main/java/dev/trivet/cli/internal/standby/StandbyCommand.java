@@ -54,7 +54,7 @@ public final class StandbyCommand {
       footer = {
         "It copies no data and needs no repository. It does not stop the primary cluster.",
         "-o value prints the ID of the backup that the cluster holds.",
-        "Example: trivet standby promote --bump-revision 1000000000"
+        "Example: trivet standby promote"
       })
   int promote(
       @Mixin Connection connection,
@@ -76,9 +76,7 @@ public final class StandbyCommand {
           () -> status,
           () -> List.of(status.getBackupId()),
           () -> describe(status).forEach(output::line));
-      if (phase != Phase.PROMOTED) {
-        bump.warnIfAbsent(output);
-      }
+
       return 0;
     }
   }

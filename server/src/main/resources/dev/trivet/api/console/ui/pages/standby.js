@@ -8,8 +8,6 @@ import { duration, utcTime } from "../lib/format.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const REVISION_BUMP = 1_000_000_000;
-
 /** @param {Message} standby a StandbyStatus */
 function promote({ takenMillis }) {
   showForm({
@@ -18,19 +16,10 @@ function promote({ takenMillis }) {
       `It will accept writes, starting from the data of ${utcTime(takenMillis)}, and never ` +
       "follow the repository again. This does not stop the primary cluster: make sure that no " +
       "application still writes to it.",
-    fields: [
-      {
-        name: "bump",
-        label: "Raise the revision of the keys",
-        type: "checkbox",
-        defaultChecked: true,
-        hint: "No revision or lock token is then issued twice. This discards the keys' history.",
-      },
-    ],
     action: "Promote",
     confirmName: "promote",
-    async submit({ bump }) {
-      await call("Standby/Promote", bump ? { revisionBump: REVISION_BUMP } : {});
+    async submit() {
+      await call("Standby/Promote", {});
       await pollCluster();
       return "This cluster now accepts writes.";
     },
