@@ -213,9 +213,9 @@ def full():
     sh("fallocate --keep-size -l 1M reserved")
     source = create("source", data(2 * MIB))
     target = create("target")
-    fails(errno.EDQUOT, os.copy_file_range, source, target, 2 * MIB, 0, 0)
+    fails(errno.ENOSPC, os.copy_file_range, source, target, 2 * MIB, 0, 0)
     assert subprocess.run("cat /dev/zero >filler", shell=True, capture_output=True).returncode != 0
-    fails(errno.EDQUOT, os.setxattr, "source", "user.a", b"1")
+    fails(errno.ENOSPC, os.setxattr, "source", "user.a", b"1")
     same(os.write(reserved, data(4096)), 4096)
     os.fsync(reserved)
     sh("fallocate --punch-hole -l 64K source")

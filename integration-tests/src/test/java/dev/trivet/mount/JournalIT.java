@@ -220,9 +220,9 @@ final class JournalIT extends InProcessMounts {
     OpenFile file = mount.create("file");
     long inode = file.inode().number();
     mount.write(file, 0, bytes(MIB));
-    reject("WriteExtent", ErrorCode.NO_SPACE);
+    reject("WriteExtent", ErrorCode.INVALID_ARGUMENT);
 
-    assertFails(ErrorCode.NO_SPACE, () -> mount.close(file));
+    assertFails(ErrorCode.INVALID_ARGUMENT, () -> mount.close(file));
     await().atMost(EVENTUALLY).until(file::isClean);
     reject("WriteExtent", null);
 
@@ -230,6 +230,21 @@ final class JournalIT extends InProcessMounts {
     for (int opener = 0; opener < 2; opener++) {
       assertFails(Errno.EIO, () -> mount.state.files().sync(mount.state.files().open(inode)));
     }
+  }
+
+  @Test
+  void aClosedFileKeepsItsBytesUntilThereIsRoom() {
+    OpenFile file = mount.create("file");
+    mount.write(file, 0, bytes(MIB));
+    reject("WriteExtent", ErrorCode.NO_SPACE);
+
+    assertFails(ErrorCode.NO_SPACE, () -> mount.close(file));
+    assertFails(ErrorCode.NO_SPACE, () -> mount.state.files().syncAll());
+    reject("WriteExtent", null);
+    mount.state.files().syncAll();
+
+    crashAndMountAgain();
+    assertThat(mount.content("file")).isEqualTo(bytes(MIB));
   }
 
   @Test

@@ -101,7 +101,7 @@ final class KernelFeaturesIT extends KernelMounts {
         print(whiteout(b'a', b'b', 1), whiteout(b'a', b'b', 2), whiteout(b'a', b'c'), whiteout(b'b', b'd'))
         """;
 
-    assertThat(run(first, PRELUDE + renames)).isEqualTo("EEXIST EINVAL ok EDQUOT");
+    assertThat(run(first, PRELUDE + renames)).isEqualTo("EEXIST EINVAL ok ENOSPC");
     assertThat(run(second, PRELUDE + "print(sh('stat -c %n:%.1A%t%T *').split())"))
         .isEqualTo("['a:c00', 'b:-00', 'c:-00']");
   }

@@ -1,11 +1,16 @@
 package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -123,6 +128,45 @@ final class MappedFilesIT extends KernelMounts {
 
     mounted.mount().close();
 
+    assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+  }
+
+  @Test
+  void thoseThatExceedTheQuotaAreReportedAsLost() throws Exception {
+    Mounted mounted = mount(node.newVolume(1 << 20, Durability.DURABILITY_FSYNC));
+    String script =
+        """
+        fd = os.open('f', os.O_CREAT | os.O_RDWR); os.ftruncate(fd, 4 << 20)
+        try: os.posix_fallocate(fd, 0, 4 << 20)
+        except OSError as e: print(e.strerror)
+        with mmap.mmap(fd, 0) as pages: pages[:] = b'x' * len(pages)
+        """;
+
+    assertThat(run(mounted, script)).isEqualTo("No space left on device");
+    mounted.mount().close();
+
+    assertThat(mounted.mount().hasLostWrites()).isTrue();
+  }
+
+  @Test
+  void anUnmountKeepsWhatTheClusterHasNoRoomForYet() throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    Mounted mounted = mount(volume);
+    Process program = store(mounted);
+    mounted.channel().rejection =
+        name -> Set.of("Mutate", "WriteExtent").contains(name) ? ErrorCode.NO_SPACE : null;
+    proceed(program);
+    program.waitFor();
+
+    assertThatThrownBy(() -> Unmount.run(mounted.directory()))
+        .hasMessageContaining("is still mounted");
+    await().until(() -> Mounts.unmount(mounted.directory()) == 0);
+    mounted.channel().forgetCalls();
+    await().until(() -> mounted.channel().calls().size() > 3);
+    mounted.cutOff();
+    mounted.mount().awaitEnd();
+
+    assertThat(mounted.mount().hasLostWrites()).isFalse();
     assertThat(run(mount(volume), COUNT)).isEqualTo("256");
   }
 

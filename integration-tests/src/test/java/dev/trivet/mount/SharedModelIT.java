@@ -337,10 +337,10 @@ final class SharedModelIT {
     try (SharingMount reader = new SharingMount(node, volume);
         SharingMount writer = new SharingMount(node, volume)) {
       long file = writer.create("file", true);
-      writer.channel.rejection = name -> name.equals("Mutate") ? ErrorCode.NO_SPACE : null;
+      writer.channel.rejection = name -> name.equals("Mutate") ? ErrorCode.INVALID_ARGUMENT : null;
       writer.write(file, 0, new byte[3]);
 
-      InProcessMounts.assertFails(ErrorCode.NO_SPACE, () -> writer.close(file));
+      InProcessMounts.assertFails(ErrorCode.INVALID_ARGUMENT, () -> writer.close(file));
       await().until(() -> writer.shared.uncommittedBytes() == 0);
       writer.channel.rejection = _ -> null;
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>the reserve, below which writes of keys are rejected;
- *   <li>the hard limit, below which extents and writes to volumes are rejected;
+ *   <li>the hard limit, below which other extents and writes to volumes are rejected;
  *   <li>the soft limit, below which blobs, new volumes and new buckets are rejected, and mounts
- *       stop accepting data. The space down to the hard limit takes what they have accepted.
+ *       stop accepting data. What they have accepted may go down to half of the reserve.
  * </ol>
  *
  * <p>Thread-safe.
@@ -100,6 +100,15 @@ public final class DiskSpace {
       return aboveHardLimit() - WRITE_BACK_MARGIN_BYTES;
     }
 
+    /** How far below the hard limit the data may go that mounts have accepted. */
+    public long reserveRoom() {
+      return totalBytes == 0 ? 0 : Math.max(0, freeBytes - aboveHardLimit() - floor());
+    }
+
+    private long floor() {
+      return Math.max(reserveBytes / 2, MIN_FREE_BYTES);
+    }
+
     public Room room() {
       return new Room(totalBytes, aboveSoftLimit(), aboveHardLimit());
     }
@@ -169,9 +178,7 @@ public final class DiskSpace {
     Measurement measurement = measurement();
     measurement.takenBytes().addAndGet(bytes);
     Usage usage = measurement.usage();
-    boolean fitsInReserve =
-        mayUseReserve
-            && usage.freeBytes() - bytes >= Math.max(usage.reserveBytes() / 2, MIN_FREE_BYTES);
+    boolean fitsInReserve = mayUseReserve && usage.freeBytes() - bytes >= usage.floor();
     if (usage.aboveHardLimit() < bytes && !fitsInReserve) {
       throw ErrorCode.NO_SPACE.exception(
           "the disk has "

@@ -97,8 +97,8 @@ public interface ExtentStorage {
   default void giveWay() {}
 
   /**
-   * Like {@link #beginPrompt}, for a copy that frees more than it takes: it is accepted below the
-   * hard limit of {@link DiskSpace}, where there is one.
+   * Like {@link #beginPrompt}, for data that a mount has accepted, or a copy that frees more than
+   * it takes: it is accepted below the hard limit of {@link DiskSpace}, where there is one.
    */
   default Upload beginInReserve() {
     return beginPrompt();

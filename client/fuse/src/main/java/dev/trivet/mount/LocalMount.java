@@ -9,6 +9,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.MountState;
 import dev.trivet.files.internal.PeriodicWriteBack;
 import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.internal.content.OpenFiles;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.files.internal.sharing.FrontEnd;
 import dev.trivet.metrics.MetricsPage;
@@ -28,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +38,7 @@ final class LocalMount implements ServedMount {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeMount.class);
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+  private static final Duration ROOM_INTERVAL = Duration.ofSeconds(1);
 
   private final Path mountpoint;
   private final MountRecord record;
@@ -46,6 +49,7 @@ final class LocalMount implements ServedMount {
   private final PeriodicWriteBack periodicWriteBack;
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile Runnable periodicTask = () -> {};
+  private volatile boolean hasLostWrites;
 
   private LocalMount(
       Path mountpoint,
@@ -259,6 +263,11 @@ final class LocalMount implements ServedMount {
     connection.statistics().addTo(page, session.volume());
   }
 
+  /** Whether the mount has ended without storing all that it had accepted or that was mapped. */
+  boolean hasLostWrites() {
+    return hasLostWrites;
+  }
+
   /** Whether requests are served now, instead of waiting for contact with the cluster. */
   boolean isCertain() {
     return session.isCertain();
@@ -288,7 +297,7 @@ final class LocalMount implements ServedMount {
   public void close() {
     session.beginClosing();
     fileSystem.fetchMappedPages(SessionRetries.PATIENCE);
-    writeBack();
+    var _ = writeBack();
     // Does not wait for programs that use the mount. Later writes are stored once it has ended.
     disconnect();
     awaitFinished();
@@ -330,7 +339,7 @@ final class LocalMount implements ServedMount {
       }
       periodicWriteBack.close();
       // The kernel does not wait for the closes that it sent, so they may not all have come.
-      writeBack();
+      writeBackWhenThereIsRoom();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
@@ -351,18 +360,42 @@ final class LocalMount implements ServedMount {
     fileSystem.closeDirectories();
   }
 
-  private void writeBack() {
-    if (connection.isStuck()) {
-      return;
+  /** After a plain umount, the session outlasts full disks until the process is told to stop. */
+  private void writeBackWhenThereIsRoom() throws InterruptedException {
+    TrivetException failure = writeBack();
+    if (failure != null && mayWaitForRoom(failure)) {
+      LOG.warn(
+          getMarker("LocalMount.waiting-for-room"),
+          "{} is unmounted, but holds its volume until there is room for what was written",
+          mountpoint);
     }
-    try {
-      fileSystem.syncAll();
-    } catch (TrivetException e) {
+    while (failure != null && mayWaitForRoom(failure)) {
+      Thread.sleep(ROOM_INTERVAL);
+      failure = writeBack();
+    }
+    if (failure != null) {
       LOG.error(
           getMarker("VolumeMount.not-all-that-was-written-to-could-be-stored"),
           "not all that was written to {} could be stored",
           mountpoint,
-          e);
+          failure);
+    }
+    hasLostWrites = failure != null || !files.lostWrites().isEmpty();
+  }
+
+  private boolean mayWaitForRoom(TrivetException failure) {
+    return OpenFiles.isLackOfSpace(failure) && !session.isClosing() && !session.isOver();
+  }
+
+  /** Returns why not everything could be stored; null if it was. */
+  private @Nullable TrivetException writeBack() {
+    try {
+      if (!connection.isStuck()) {
+        fileSystem.syncAll();
+      }
+      return null;
+    } catch (TrivetException e) {
+      return e;
     }
   }
 }

@@ -26,7 +26,8 @@ public final class Unmount {
    *
    * @throws dev.trivet.errors.TrivetException NO_ENTRY when no volume is mounted there;
    *     VOLUME_IN_USE while programs use it; OUTCOME_UNKNOWN when the serving process takes over a
-   *     minute or cannot store everything
+   *     minute or cannot store everything. The volume stays mounted for as long as its writes may
+   *     still be stored
    */
   public static void run(Path directory) throws IOException, InterruptedException {
     Path mountpoint = directory.toRealPath();
@@ -34,6 +35,18 @@ public final class Unmount {
       throw ErrorCode.NO_ENTRY.exception("no volume is mounted at " + mountpoint);
     }
     IOException unsynced = sync(mountpoint);
+    if (unsynced != null) {
+      // A mount that was fenced meanwhile has nothing left to store.
+      IOException again = sync(mountpoint);
+      if (again != null) {
+        throw ErrorCode.OUTCOME_UNKNOWN.exception(
+            mountpoint
+                + " is still mounted, because its writes could not be stored ("
+                + again.getMessage()
+                + "); free some space and try again, or stop the mount's process to discard them",
+            again);
+      }
+    }
     int errno = Mounts.unmount(mountpoint);
     if (errno == Errno.EBUSY) {
       throw ErrorCode.VOLUME_IN_USE.exception("processes are still using " + mountpoint);
@@ -75,7 +88,7 @@ public final class Unmount {
       var _ = sync.get(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
       return null;
     } catch (ExecutionException e) {
-      return new IOException(e.getCause());
+      return new IOException(String.valueOf(e.getCause()), e.getCause());
     } catch (TimeoutException e) {
       throw ErrorCode.OUTCOME_UNKNOWN.exception(
           mountpoint

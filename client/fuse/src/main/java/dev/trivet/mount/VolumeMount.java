@@ -129,6 +129,14 @@ public final class VolumeMount implements AutoCloseable {
     return served.isFenced();
   }
 
+  /**
+   * Whether a mount that this JVM has served has ended without storing everything that programs
+   * wrote. Its log says what is lost.
+   */
+  public boolean hasLostWrites() {
+    return served instanceof LocalMount local && local.hasLostWrites();
+  }
+
   /** Whether the volume is still mounted at its directory and is not fenced. */
   public boolean isServed() {
     return served.isServed();

@@ -12,6 +12,6 @@ final class ErrnoTest {
   @ParameterizedTest
   @EnumSource(ErrorCode.class)
   void noRefusalMakesTheKernelGiveACallUpForEver(ErrorCode code) {
-    assertThat(VolumeFileSystem.errno(code)).isPositive().isNotEqualTo(Errno.ENOSYS);
+    assertThat(VolumeFileSystem.errno(code)).isPositive().isNotIn(Errno.ENOSYS, Errno.EDQUOT);
   }
 }

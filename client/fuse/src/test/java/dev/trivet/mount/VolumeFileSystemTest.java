@@ -149,7 +149,7 @@ final class VolumeFileSystemTest {
 
     fileSystem.writeBackOld();
 
-    assertThat(write(100, 0)).isEqualTo(Errno.EDQUOT);
+    assertThat(write(100, 0)).isEqualTo(Errno.ENOSPC);
   }
 
   @Test
@@ -157,7 +157,7 @@ final class VolumeFileSystemTest {
     var _ = openFile();
     setQuotaUsedUp();
     fileSystem.writeBackOld();
-    assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isEqualTo(Errno.EDQUOT);
+    assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isEqualTo(Errno.ENOSPC);
     setAvailableDiskBytes(1000);
 
     assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isZero();

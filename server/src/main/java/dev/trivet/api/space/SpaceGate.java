@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Proposes storage commands, and rejects those for which the disks have no room: new volumes and
  * buckets, object copies and multipart uploads at the soft limit, and mutations that add names or
- * inline data at the hard limit.
+ * inline data at the hard limit. Those that a mount has already accepted may use half of the
+ * reserve.
  *
  * <p>The request may be a retry, and its first attempt may be applied already or still on its way.
  * So a rejected command still goes through the log, as a small placeholder that has the same
@@ -73,10 +74,17 @@ public final class SpaceGate {
         yield !space.isAtSoftLimit() || exists(command);
       }
       case OBJECT -> !takesSpace(command.getObject()) || !space.isAtSoftLimit();
-      case MUTATE_VOLUME ->
-          operations(command).stream().noneMatch(SpaceGate::takesSpace) || !space.isAtHardLimit();
+      case MUTATE_VOLUME -> fits(operations(command));
       default -> true;
     };
+  }
+
+  private boolean fits(List<Operation> operations) {
+    if (operations.stream().noneMatch(SpaceGate::takesSpace) || !space.isAtHardLimit()) {
+      return true;
+    }
+    return operations.stream().filter(SpaceGate::takesSpace).allMatch(Operation::getIsAdmitted)
+        && !space.isReserveUsedUp();
   }
 
   /** Creating what exists takes no space, and the volume driver does it before it mounts. */

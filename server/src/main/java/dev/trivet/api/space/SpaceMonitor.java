@@ -128,6 +128,11 @@ public final class SpaceMonitor implements AutoCloseable {
     return room().aboveHardLimit() <= 0;
   }
 
+  /** Whether there is no room even for what mounts have accepted. Does not block. */
+  public boolean isReserveUsedUp() {
+    return room().aboveHardLimit() <= -disk.usage().reserveRoom();
+  }
+
   /** The error for a request that does not fit. Does not block. */
   public TrivetException noSpace() {
     TrashSummary held = trash;

@@ -96,12 +96,20 @@ final class ExtentUpload
     if (!isLiveHere(sessionId)) {
       Calls.awaitBarrier(log.readBarrier());
     }
+    boolean isOfMount;
     try (ReadView view = store.view()) {
       SessionRecord session = VolumeQueries.requireSession(view, sessionId);
       caller.storage(view).requireWrite(session);
       volume = session.getVolume();
+      isOfMount = session.hasLease();
     }
-    upload = maxBytes <= ExtentFrames.MAX_DATA_BYTES ? extents.beginSmall() : extents.beginPrompt();
+    if (isOfMount && space.isAtSoftLimit()) {
+      // A mount stops accepting data at that limit, so it has promised to store this.
+      upload = extents.beginInReserve();
+    } else {
+      upload =
+          maxBytes <= ExtentFrames.MAX_DATA_BYTES ? extents.beginSmall() : extents.beginPrompt();
+    }
   }
 
   /** By this node's state. It is harmless if that lags, because the mutation itself is fenced. */

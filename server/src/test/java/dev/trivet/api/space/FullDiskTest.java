@@ -41,6 +41,7 @@ import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.files.Write;
+import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.state.entry.ExtentId;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -183,6 +184,24 @@ final class FullDiskTest {
     Operation unlink =
         Operation.newBuilder().setUnlink(Unlink.newBuilder().setParent(1).setName(NAME)).build();
     assertThat(mutate(4, unlink).getResultsCount()).isOne();
+  }
+
+  @Test
+  void whatAMountHasAcceptedIsStoredBelowTheHardLimitUntilTheLastMargin() {
+    LeaseTerms lease = LeaseTerms.newBuilder().setMillis(60_000).build();
+    var _ =
+        volumes.renewSession(
+            RenewSessionRequest.newBuilder().setSessionId(session).setLease(lease).build());
+    Operation accepted = write().toBuilder().setIsAdmitted(true).build();
+
+    setFree(HARD_LIMIT - (1 << 20));
+    assertThat(writeExtent().hasExtent()).isTrue();
+    assertThat(mutate(2, accepted).getResultsCount()).isOne();
+    assertNoSpace(() -> mutate(3, write()));
+
+    setFree(HARD_LIMIT / 2);
+    assertNoSpace(this::writeExtent);
+    assertNoSpace(() -> mutate(4, accepted));
   }
 
   @Test

@@ -91,7 +91,10 @@ public final class MountCommand implements Callable<Integer> {
   }
 
   private static int exitCode(VolumeMount mount) {
-    return mount.isFenced() ? ErrorCode.SESSION_EXPIRED.exitCode() : 0;
+    if (mount.isFenced()) {
+      return ErrorCode.SESSION_EXPIRED.exitCode();
+    }
+    return mount.hasLostWrites() ? ErrorCode.DATA_LOST.exitCode() : 0;
   }
 
   private static String holder() {

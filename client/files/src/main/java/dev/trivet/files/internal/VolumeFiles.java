@@ -1,6 +1,7 @@
 package dev.trivet.files.internal;
 
 import static java.util.Objects.requireNonNull;
+import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.session.SessionRetries;
@@ -46,12 +47,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The file system of a mount, on an exclusive or a shared volume: a facade of its {@link
  * MountState}. A result counts only if the session is certainly live after the call.
  */
 public final class VolumeFiles implements FileSystem, FileSystemSource {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeFiles.class);
   private static final int OWNER_READS = 0400;
   private static final int OWNER_WRITES = 0200;
 
@@ -416,6 +420,14 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
   @Override
   public void writeFailed(long inode, boolean isLost) {
     if (isLost) {
+      if (!files.lostWrites().contains(inode)) {
+        // Nothing else may report this: a program need not call msync.
+        LOG.error(
+            getMarker("VolumeFiles.mapped-stores-lost"),
+            "stores into a mapping of inode {} of volume {} are lost; check its quota and the free space",
+            inode,
+            state.changes().store().cluster().volumeName());
+      }
       files.lostWrites().add(inode);
     } else {
       files.distrustCache(inode);

@@ -43,7 +43,7 @@ public final class RequestStatistics {
         }
       }
       case Errno.EIO -> ioErrors.incrementAndGet();
-      case Errno.ENOSPC, Errno.EDQUOT -> spaceErrors.incrementAndGet();
+      case Errno.ENOSPC -> spaceErrors.incrementAndGet();
       default -> {}
     }
   }
@@ -77,7 +77,7 @@ public final class RequestStatistics {
             (error, count) ->
                 page.counter(
                     "trivet_mount_errors_total",
-                    "Requests that failed with EIO, or with ENOSPC or EDQUOT.",
+                    "Requests that failed with EIO, or with ENOSPC.",
                     count.get(),
                     "volume",
                     volume,

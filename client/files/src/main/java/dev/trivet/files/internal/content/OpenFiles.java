@@ -160,7 +160,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
     file.inode().unpin();
   }
 
-  /** The data is written back, and dropped if the cluster rejects it. */
+  /** The data is written back, and dropped only if waiting cannot make the cluster accept it. */
   @Override
   protected void lastClosed(OpenFile file) {
     Inode inode = file.inode();
@@ -198,7 +198,8 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   private void failed(OpenFile file, Throwable failure) {
     long inode = file.number();
     boolean isTransient =
-        failure instanceof TrivetException e && SessionRetries.isRetried(e.code());
+        failure instanceof TrivetException e
+            && (SessionRetries.isRetried(e.code()) || isLackOfSpace(e));
     long lost = isTransient ? 0 : dropUnlessOpen(file);
     synchronized (cache) {
       file.roundsLeft = ROUNDS_AFTER_FAILURE;
@@ -222,6 +223,11 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
           inode,
           failure);
     }
+  }
+
+  /** Whether a write-back can succeed once there is room. */
+  public static boolean isLackOfSpace(TrivetException failure) {
+    return failure.code() == ErrorCode.NO_SPACE || failure.code() == ErrorCode.QUOTA_EXCEEDED;
   }
 
   /** The last name of an inode was removed. Must be called under the lock. */

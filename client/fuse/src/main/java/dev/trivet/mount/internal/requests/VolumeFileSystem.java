@@ -194,7 +194,7 @@ public final class VolumeFileSystem implements RequestHandler {
           e);
       errno = errno(e.code());
     } catch (ErrnoException e) {
-      errno = e.errno();
+      errno = forProgram(e.errno());
     }
     if (request.isDeferred()) {
       return;
@@ -463,8 +463,13 @@ public final class VolumeFileSystem implements RequestHandler {
     return switch (code.errno()) {
       case Errno.ENOSYS -> Errno.EOPNOTSUPP;
       case Errno.EAGAIN, Errno.ETIMEDOUT, Errno.EHOSTUNREACH -> Errno.EIO;
-      default -> code.errno();
+      default -> forProgram(code.errno());
     };
+  }
+
+  /** A full quota shows as a full disk, which is the only error that databases recover from. */
+  private static int forProgram(int errno) {
+    return errno == Errno.EDQUOT ? Errno.ENOSPC : errno;
   }
 
   /**
