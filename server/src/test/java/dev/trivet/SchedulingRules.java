@@ -43,6 +43,7 @@ final class SchedulingRules {
           "CopyGuard",
           "DurableEntries",
           "DurableVotes",
+          "FlushBarrier",
           "FrameHandshake",
           "GroupCommit",
           "HandshakeGate",

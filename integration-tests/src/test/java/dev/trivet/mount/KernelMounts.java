@@ -29,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kernel mounts of a node in this process, whose calls a test can fail, and programs on them. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class KernelMounts {
+  private static final Duration LONG_TTL = Duration.ofMinutes(10);
+
   static InProcessNode node;
 
   @TempDir Path folder;
@@ -84,10 +86,16 @@ abstract class KernelMounts {
   }
 
   Mounted mount(String volume, RequestObserver observer) throws IOException {
-    return mount(volume, observer, false);
+    return mount(volume, observer, false, LONG_TTL);
   }
 
-  private Mounted mount(String volume, RequestObserver observer, boolean hasFrames)
+  /** A mount that renews its lease as often as those of users do. */
+  Mounted mountWithShortLease(String volume) throws IOException {
+    return mount(volume, RequestObserver.NONE, false, VolumeSession.TIME_TO_LIVE);
+  }
+
+  private Mounted mount(
+      String volume, RequestObserver observer, boolean hasFrames, Duration timeToLive)
       throws IOException {
     Path directory = Files.createDirectory(folder.resolve("mount-" + mounts.size()));
     FaultyChannel channel = new FaultyChannel(node.client().channel());
@@ -96,7 +104,7 @@ abstract class KernelMounts {
             hasFrames ? channel.withFrames() : channel,
             volume,
             "test",
-            Duration.ofMinutes(10),
+            timeToLive,
             System::nanoTime);
     LocalMount mount =
         LocalMount.open(directory, session, WriteBudget.ofHeap(), MountOptions.DEFAULT, observer);
@@ -123,7 +131,7 @@ abstract class KernelMounts {
       }
       List<Mounted> three = new ArrayList<>();
       while (three.size() < 3) {
-        three.add(mount(volume, observer, true));
+        three.add(mount(volume, observer, true, LONG_TTL));
       }
       return three;
     } finally {
@@ -155,7 +163,7 @@ abstract class KernelMounts {
 
   /** Also has the framed connections that a replicated journal needs, which get no faults. */
   Mounted mountWithJournal(String volume) throws IOException {
-    return mount(volume, RequestObserver.NONE, true);
+    return mount(volume, RequestObserver.NONE, true, LONG_TTL);
   }
 
   /** Starts a Python program in the mount's directory. */

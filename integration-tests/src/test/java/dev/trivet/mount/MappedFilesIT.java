@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.client.volumes.VolumeSnapshots;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.kernel.Mounts;
+import dev.trivet.proto.backup.BackupsGrpc;
+import dev.trivet.proto.backup.ReadRowsRequest;
 import dev.trivet.proto.log.Durability;
+import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,20 +105,55 @@ final class MappedFilesIT extends KernelMounts {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theManualsCommandBeforeASnapshotCommitsThem(boolean isShared) throws Exception {
-    Matcher recipe =
-        Pattern.compile("run `([^`]*MOUNTPOINT[^`]*)` first")
-            .matcher(Files.readString(Path.of("../docs/how-to/snapshots.md")));
-    assertThat(recipe.find()).isTrue();
+  void aSyncOfTheMountPointCommitsThem(boolean isShared) throws Exception {
     String volume = newVolume(isShared);
     Mounted mounted = mount(volume);
     var _ = store(mounted);
 
     try (Shell shell = new Shell()) {
-      shell.run(recipe.group(1).replace("MOUNTPOINT", mounted.directory().toString()));
+      shell.run("sync '" + mounted.directory() + "'");
     }
 
     assertThat(run(mount(volume + "@now"), COUNT)).isEqualTo("256");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"snapshot", "schedule", "backup"})
+  void aSnapshotOrBackupAsksTheMountForThemAndForItsBufferedWrites(String kind) throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    Mounted mounted = mountWithShortLease(volume);
+    String write =
+        "store(); os.pwrite(os.open('f', os.O_WRONLY), b'x', 0); print('ready'); input()";
+    var _ = startReady(mounted, STORE + write);
+    VolumeSnapshots snapshots = node.client().volumes().snapshots();
+
+    String saved = volume + "@";
+    switch (kind) {
+      case "snapshot" -> saved += snapshots.create("s", List.of(volume)).getFirst().getName();
+      case "schedule" -> {
+        UpdateVolume.Builder update = UpdateVolume.newBuilder().setName(volume);
+        update.getSnapshotScheduleBuilder().setDaily(1);
+        var _ = node.client().volumes().update(update.build());
+        node.expireUntil(() -> !snapshots.list(volume).isEmpty());
+        saved += snapshots.list(volume).getFirst().getName();
+      }
+      default -> {
+        BackupsGrpc.newBlockingStub(node.client().channel())
+            .readRows(ReadRowsRequest.getDefaultInstance())
+            .forEachRemaining(_ -> {});
+        saved += "now";
+      }
+    }
+
+    assertThat(run(mount(saved), COUNT)).isEqualTo("257");
+  }
+
+  @Test
+  void aMountThatIsCutOffDoesNotKeepASnapshotFromBeingTaken() throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    mountWithShortLease(volume).cutOff("RenewSession", "Mutate");
+
+    assertThat(node.client().volumes().snapshots().create("s", List.of(volume))).hasSize(1);
   }
 
   @Test

@@ -198,6 +198,7 @@ final class LocalMount implements ServedMount {
       // First, as it ends the rest.
       Thread.ofPlatform().name("volume-mount-end").start(mount::finish);
       mount.periodicWriteBack.start();
+      session.flushOnRequest(mount::flush);
       isStarted = true;
       return mount;
     } finally {
@@ -301,6 +302,11 @@ final class LocalMount implements ServedMount {
     // Does not wait for programs that use the mount. Later writes are stored once it has ended.
     disconnect();
     awaitFinished();
+  }
+
+  private void flush() {
+    fileSystem.fetchMappedPages(SessionRetries.PATIENCE);
+    fileSystem.syncAll();
   }
 
   private void disconnect() {

@@ -8,6 +8,7 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.api.volumes.FlushBarrier;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.internal.ByteRanges;
@@ -130,6 +131,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     ReplyStream.begin(
         observer,
         replies -> {
+          new FlushBarrier(log, store).await(_ -> true);
           SnapshotHead head =
               SnapshotHead.newBuilder()
                   .setId(random.nextLong() | 1)

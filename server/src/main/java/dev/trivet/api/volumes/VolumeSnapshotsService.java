@@ -119,6 +119,9 @@ public final class VolumeSnapshotsService extends VolumeSnapshotsGrpc.VolumeSnap
     Calls.answer(
         observer,
         () -> {
+          if (command.hasCreate()) {
+            new FlushBarrier(log, store).await(command.getCreate().getVolumesList()::contains);
+          }
           Command numbered =
               RequestIds.numbered(Command.newBuilder().setVolumeSnapshot(command)).build();
           return Calls.accepted(Calls.await(log.propose(numbered))).getVolumeSnapshots();

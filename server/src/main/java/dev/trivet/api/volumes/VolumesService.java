@@ -276,7 +276,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     RenewSession.Builder renew = RenewSession.newBuilder().setSessionId(request.getSessionId());
     renew.setCanDelegate(request.getCanDelegate() && hasDelegations());
     renew.setCanReportLocks(request.getCanReportLocks() && hasLockEpochs());
-    renew.setAcknowledged(request.getAcknowledged());
+    renew.setAcknowledged(request.getAcknowledged()).setFlushed(request.getFlushed());
     if (request.hasLease() && grantsLeases()) {
       renew.setLease(request.getLease());
     }

@@ -70,6 +70,8 @@ public final class FeatureLevel {
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
     if (command.getUpdateVolume().hasStackOptions()
+        || command.getVolumeSnapshot().hasFlush()
+        || command.getRenewSession().getFlushed() != 0
         || command.getMutateVolume().getOperationsList().stream()
             .anyMatch(each -> each.getSetXattr().hasExists())) {
       return VERSION_0_7;

@@ -169,7 +169,8 @@ public final class SavedVolumes {
           .setUsers(kept.stream().mapToInt(VolumeSnapshot::getUsers).sum())
           .clearOriginVolumeId()
           .clearOriginGeneration()
-          .clearNextScheduledMillis();
+          .clearNextScheduledMillis()
+          .clearHasRequestedFlush();
     }
     return saved.build();
   }

@@ -136,7 +136,10 @@ public final class SessionCommands {
       }
       return granted(
           context,
-          SessionLeases.renew(context, session, command.hasLease() ? command.getLease() : null));
+          SessionLeases.renew(
+              context,
+              MountFlushes.confirmed(session, command.getFlushed()),
+              command.hasLease() ? command.getLease() : null));
     } catch (TrivetException refusal) {
       return Mutations.refuse(refusal);
     }

@@ -7,6 +7,7 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.CreateSnapshot;
 import dev.trivet.proto.volumes.DeleteSnapshot;
+import dev.trivet.proto.volumes.FlushMounts;
 import dev.trivet.proto.volumes.RollbackVolume;
 import dev.trivet.proto.volumes.SnapshotCommand;
 import dev.trivet.proto.volumes.SnapshotList;
@@ -17,6 +18,7 @@ import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Applies users' commands for snapshots. Each makes all its checks before it writes. */
@@ -48,6 +50,7 @@ public final class SnapshotCommands {
         case CREATE -> commands.create(command.getCreate());
         case DELETE -> commands.delete(command.getDelete());
         case ROLLBACK -> commands.rollback(command.getRollback());
+        case FLUSH -> commands.flush(command.getFlush());
         case KIND_NOT_SET ->
             EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "the snapshot command is empty");
       };
@@ -70,6 +73,19 @@ public final class SnapshotCommands {
     }
     Journals.requireClosed(context, volumes);
     return outcome(volumes.stream().map(volume -> take(volume, command.getName())).toList());
+  }
+
+  private Outcome flush(FlushMounts command) {
+    List<VolumeRecord> volumes =
+        command.getVolumesList().stream()
+            .map(name -> VolumeQueries.volume(context.rows(), name))
+            .filter(Objects::nonNull)
+            .toList();
+    volumes.forEach(requireWrite);
+    for (VolumeRecord volume : volumes) {
+      var _ = MountFlushes.request(context, volume);
+    }
+    return outcome(List.of());
   }
 
   private Outcome delete(DeleteSnapshot command) {

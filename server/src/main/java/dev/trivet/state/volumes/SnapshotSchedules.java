@@ -5,7 +5,6 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotPeriod;
 import dev.trivet.proto.volumes.SnapshotSchedule;
-import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
@@ -69,12 +68,16 @@ public final class SnapshotSchedules {
       runAt(context, volume, now + RETRY_MILLIS);
       return;
     }
+    if (!volume.getSnapshots().getHasRequestedFlush() && MountFlushes.request(context, volume)) {
+      runAt(context, withRequestedFlush(volume, true), now + MountFlushes.WAIT_MILLIS);
+      return;
+    }
     if (!Journals.allUnclosed(context.rows(), volumeId).isEmpty()) {
       Journals.pause(context, volumeId);
       runAt(context, volume, now + Journals.PAUSE_MILLIS / 4);
       return;
     }
-    runAt(context, volume, (now / HOUR_MILLIS + 1) * HOUR_MILLIS);
+    runAt(context, withRequestedFlush(volume, false), (now / HOUR_MILLIS + 1) * HOUR_MILLIS);
     boolean isInTrash = volume.getRemovedMillis() != 0;
     if (!isInTrash) {
       List<VolumeSnapshot> existing = SnapshotTable.named(context.rows(), volumeId);
@@ -84,6 +87,12 @@ public final class SnapshotSchedules {
         }
       }
     }
+  }
+
+  private static VolumeRecord withRequestedFlush(VolumeRecord volume, boolean isRequested) {
+    VolumeRecord.Builder changed = volume.toBuilder();
+    changed.getSnapshotsBuilder().setHasRequestedFlush(isRequested);
+    return changed.build();
   }
 
   /** Null if the schedule is valid. */
@@ -119,7 +128,10 @@ public final class SnapshotSchedules {
       long dueMillis = volume.getSnapshots().getNextScheduledMillis();
       DueTable.remove(context, DueTable.Kind.SNAPSHOT_SCHEDULE, volume.getId(), dueMillis);
       var _ = VolumeCommands.write(context, volume.toBuilder().clearSnapshotSchedule().build());
-      Snapshots.change(context, volume.getId(), SnapshotState.Builder::clearNextScheduledMillis);
+      Snapshots.change(
+          context,
+          volume.getId(),
+          state -> state.clearNextScheduledMillis().clearHasRequestedFlush());
     }
   }
 

@@ -10,6 +10,7 @@ import io.grpc.Channel;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,11 @@ public class ClientSession implements AutoCloseable {
   private volatile long renewedNanos;
   private volatile SessionGrant lastGrant;
   private volatile @Nullable RenewalAcknowledgements acknowledgements;
+  private volatile Runnable flush = () -> {};
+  private final AtomicBoolean isFlushing = new AtomicBoolean();
+
+  /** The cluster's last request for a flush that has been served. */
+  private volatile long flushed;
 
   /** Since when renewals have been rejected without a break; null if the last one was not. */
   private volatile @Nullable Long rejectedNanos;
@@ -75,6 +81,13 @@ public class ClientSession implements AutoCloseable {
   /** Makes the renewals of a shared session carry acknowledgements, if the cluster allows it. */
   public void acknowledgeWithRenewals(RenewalAcknowledgements source) {
     acknowledgements = source;
+  }
+
+  /**
+   * Sets what commits all buffered writes when a snapshot or backup asks for them. It may block.
+   */
+  public void flushOnRequest(Runnable action) {
+    flush = action;
   }
 
   public SessionCalls calls() {
@@ -251,7 +264,7 @@ public class ClientSession implements AutoCloseable {
       SessionGrant grant =
           SessionGrant.renew(
               channel,
-              lastGrant.renewal(terms).setAcknowledged(acknowledged).build(),
+              lastGrant.renewal(terms).setAcknowledged(acknowledged).setFlushed(flushed).build(),
               SessionGrant.options(renewals, limit),
               clock::now);
       lastGrant = grant;
@@ -263,6 +276,10 @@ public class ClientSession implements AutoCloseable {
       lockoutNanos = null;
       if (feed != null) {
         feed.committed(acknowledged);
+      }
+      long request = grant.session().getFlushRequest();
+      if (request > flushed && isFlushing.compareAndSet(false, true)) {
+        Thread.ofPlatform().daemon().name("volume-flush").start(() -> serveFlush(request));
       }
       return true;
     } catch (TrivetException e) {
@@ -276,6 +293,20 @@ public class ClientSession implements AutoCloseable {
         default -> report(e);
       }
       return false;
+    }
+  }
+
+  private void serveFlush(long request) {
+    try {
+      flush.run();
+    } catch (TrivetException unused) {
+      // The writes stay buffered, and their own write-back reports this. Waiting would not help.
+    } finally {
+      flushed = request;
+      isFlushing.set(false);
+    }
+    if (closing.getCount() > 0 && !clock.isOver()) {
+      var unused = renewNow();
     }
   }
 

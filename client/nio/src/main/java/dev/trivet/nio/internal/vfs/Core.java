@@ -95,6 +95,7 @@ final class Core {
               session, MountState.Settings.of(WRITE_MEMORY), new Caches(blocks, watches));
       Core core = new Core(session, files, watches, identity);
       core.writeBack.start();
+      session.flushOnRequest(files::syncAll);
       if (session.isShared()) {
         Threads.start("volume-watches", core::recallWatchedFiles);
       }
