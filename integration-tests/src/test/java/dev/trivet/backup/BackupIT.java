@@ -172,10 +172,10 @@ final class BackupIT {
 
   /** The missing key ends the schedule before its first backup. */
   @Test
-  void aShortIntervalWithoutAUnitGetsAWarning() {
+  void aShortIntervalWithoutAUnitIsRejected() {
     String create = "backup create --repo-key-file /dev/null --repo " + directory.resolve("never");
 
-    assertThat(source.attempt(create + " --every 6").err()).contains("6 seconds", "6h");
+    assertThat(source.attempt(create + " --every 6").err()).contains("needs a unit", "6h");
     assertThat(source.attempt(create + " --every 6s").err()).doesNotContain("warning");
   }
 

@@ -84,7 +84,7 @@ final class BackupNode implements AutoCloseable {
 
   Path export(String volume) throws IOException {
     Path file = Files.createTempDirectory(directory, "export").resolve("files.tar");
-    var _ = run("volume export " + volume + " " + file);
+    var _ = run("volume export --force " + volume + " " + file);
     return file;
   }
 

@@ -135,7 +135,7 @@ final class StorageMembersIT {
     run(endpoint, restore + " --volume files");
     for (String volume : List.of("files", "restored")) {
       Path archive = directory.resolve(volume + ".tar");
-      run(endpoint, "volume export " + volume + " " + archive);
+      run(endpoint, "volume export --force " + volume + " " + archive);
       int files = 0;
       try (TarArchiveInputStream in = new TarArchiveInputStream(Files.newInputStream(archive))) {
         for (TarArchiveEntry entry; (entry = in.getNextEntry()) != null; ) {

@@ -170,22 +170,60 @@ final class DataCommandsIT {
   }
 
   @Test
-  void aVolumeThatIsTakenAsASnapshotsNameGetsAWarning() {
+  void aVolumeIsNotTakenForASnapshotsName() {
     var _ = run("volume create db");
     var _ = run("volume create db-wal");
 
-    assertThat(run("volume snapshot create db db-wal").err()).contains("db-wal is a volume");
+    assertFails("volume snapshot create db db-wal", 2, "db-wal is a volume");
+    assertThat(node.client().volumes().snapshots().list("db")).isEmpty();
     assertThat(run("volume snapshot create db-wal@db").err()).isEmpty();
     assertThat(run("volume snapshot create db db-wal both").err()).isEmpty();
   }
 
   @Test
-  void otherImplausibleNumbersWithoutAUnitGetAWarning() {
+  void aNumberWithoutAUnitIsRejectedWhereAMistakeDestroysData() {
     var _ = run("blob mb photos");
 
     assertThat(run("blob update photos --quota 10").err()).contains("10 bytes");
-    assertThat(run("cluster set trash-retention 48").err()).contains("48 seconds", "48h");
-    assertThat(run("cluster set trash-retention 86400").err()).isEmpty();
+    assertFails("cluster set trash-retention 48", 2, "48h");
+    assertFails("cluster set heal-after 30", 2, "needs a unit");
+    assertThat(run("cluster set trash-retention 24h").err()).isEmpty();
+  }
+
+  @Test
+  void anExportReplacesAnArchiveOnlyIfItIsToldTo() throws IOException {
+    var _ = run("volume create mistaken");
+    Path archive = Files.writeString(directory.resolve("precious.tar"), "precious");
+
+    assertFails("volume export mistaken " + archive, 2, "--force");
+    assertThat(archive).hasContent("precious");
+
+    var _ = run("volume export mistaken --force " + archive);
+    assertThat(Files.size(archive)).isGreaterThan(512);
+  }
+
+  @Test
+  void aRangeOfKeysIsPrintedInFullAndDeletedOnlyIfItIsMeant() {
+    for (int first = 0; first < 1100; first += 100) {
+      StringBuilder puts = new StringBuilder("txn");
+      for (int key = first; key < first + 100; key++) {
+        puts.append(" --then=put\tmany/").append(key).append("\tv");
+      }
+      var _ = run(puts.toString());
+    }
+
+    assertFails("del many/1 many/9", 2, "--range");
+    assertThat(run("get many/ --prefix").out()).hasLineCount(1100);
+    assertThat(run("get many/ --prefix --sort-by MOD").out()).hasLineCount(1100);
+    assertThat(run("get many/ --prefix -o json").out()).hasLineCount(1).doesNotContain("more");
+    assertThat(run("del many/ many0 --range").out()).contains("deleted 1100");
+  }
+
+  @Test
+  void aMountHidesNoFiles() throws IOException {
+    Path used = Files.createDirectories(directory.resolve("used/data")).resolve("..");
+
+    assertFails("mount any " + used, 1, "--nonempty");
   }
 
   @Test
@@ -256,7 +294,7 @@ final class DataCommandsIT {
   /** "NAME=CONTENT" for each file, and "NAME>TARGET" for each hard link. */
   private static List<String> contents(String volume) throws IOException {
     Path file = directory.resolve(volume + ".tar");
-    var _ = run("volume export " + volume + " " + file);
+    var _ = run("volume export --force " + volume + " " + file);
     List<String> found = new ArrayList<>();
     try (TarArchiveInputStream in = new TarArchiveInputStream(Files.newInputStream(file))) {
       for (TarArchiveEntry entry; (entry = in.getNextEntry()) != null; ) {

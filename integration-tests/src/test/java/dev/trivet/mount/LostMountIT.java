@@ -65,8 +65,12 @@ final class LostMountIT extends MountedVolumes {
     Files.writeString(directory.resolve("file"), "kept", CREATE, WRITE, SYNC);
     killed.destroyForcibly().waitFor();
 
-    try (VolumeMount _ = mountWhenFree(directory)) {
+    Process next = mountInAnotherProcess();
+    try {
       assertThat(directory.resolve("file")).hasContent("kept");
+    } finally {
+      next.destroy();
+      next.waitFor();
     }
   }
 

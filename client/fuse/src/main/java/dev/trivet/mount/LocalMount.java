@@ -209,7 +209,7 @@ final class LocalMount implements ServedMount {
   }
 
   /** Detaches what a killed process has left at the mount point. */
-  private static void prepare(Path mountpoint) {
+  static void prepare(Path mountpoint) {
     try {
       Mounts.detachDead(mountpoint);
     } catch (IOException e) {

@@ -10,10 +10,13 @@ import dev.trivet.mount.internal.process.ChildMount;
 import dev.trivet.mount.internal.process.MountOrders;
 import dev.trivet.mount.internal.process.ServedMount;
 import dev.trivet.mount.kernel.MountOptions;
+import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.kernel.SimulatedKernel;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -117,6 +120,21 @@ public final class VolumeMount implements AutoCloseable {
   public static <T> T simulate(
       TrivetClient client, String volume, SimulatedKernel.Program<T> program) throws IOException {
     return LocalMount.simulate(client, volume, program);
+  }
+
+  /**
+   * Whether a directory has files or a volume, which a mount there would hide. First detaches the
+   * mount of a process that has died.
+   */
+  public static boolean wouldHideFiles(Path mountpoint) throws IOException {
+    LocalMount.prepare(mountpoint);
+    Path place = mountpoint.toRealPath();
+    if (Mounts.below(place).contains(place)) {
+      return true;
+    }
+    try (Stream<Path> files = Files.list(place)) {
+      return files.findAny().isPresent();
+    }
   }
 
   /** The directory, as it was given. */

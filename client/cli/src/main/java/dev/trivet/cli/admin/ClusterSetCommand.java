@@ -6,7 +6,6 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.ClusterSettings;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -31,8 +30,6 @@ import picocli.CommandLine.Parameters;
       "Example: trivet cluster set trash-retention 7d"
     })
 final class ClusterSetCommand implements Callable<Integer> {
-  private static final Duration PLAUSIBLE_RETENTION = Duration.ofMinutes(10);
-  private static final Duration PLAUSIBLE_HEAL_DELAY = Duration.ofMinutes(2);
   private static final long MIB = 1 << 20;
 
   @Mixin private final Connection connection = new Connection();
@@ -84,12 +81,9 @@ final class ClusterSetCommand implements Callable<Integer> {
       case "storage-access" -> change.setIsStorageOpen(isOpen());
       case "trash-retention" ->
           change.setTrashRetentionMillis(
-              Quantities.duration("trash-retention", value, PLAUSIBLE_RETENTION, output::hint)
-                  .toMillis());
+              Quantities.durationWithUnit("trash-retention", value).toMillis());
       case "heal-after" ->
-          change.setHealAfterMillis(
-              Quantities.duration("heal-after", value, PLAUSIBLE_HEAL_DELAY, output::hint)
-                  .toMillis());
+          change.setHealAfterMillis(Quantities.durationWithUnit("heal-after", value).toMillis());
       case "move-rate" ->
           change.setMoveBytesPerSecond(Quantities.rate("move-rate", value, output::hint));
       default ->

@@ -34,8 +34,13 @@ public final class DelCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       defaultValue = "",
-      description = "Delete the keys from KEY up to, but not including, this key.")
+      description = "With --range: the first key that is kept.")
   private String rangeEnd = "";
+
+  @Option(
+      names = "--range",
+      description = "Delete the keys from KEY up to, but not including, RANGE_END.")
+  private boolean isRange;
 
   @Option(names = "--prefix", description = "Delete all keys that start with KEY.")
   private boolean isPrefix;
@@ -53,6 +58,12 @@ public final class DelCommand implements Callable<Integer> {
           "the prefix is empty: this would delete every key");
     }
     KeyOptions keys = KeyOptions.of(key, rangeEnd, isPrefix, isFromKey);
+    if (isRange == rangeEnd.isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          isRange
+              ? "--range needs RANGE_END"
+              : "two keys would be the ends of a range; add --range for that, or delete one key at a time");
+    }
     try (TrivetClient client = connection.connect()) {
       DeleteRangeResponse done =
           client

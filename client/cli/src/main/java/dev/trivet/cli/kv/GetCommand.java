@@ -13,6 +13,7 @@ import dev.trivet.proto.etcd.RangeResponse;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,10 +52,9 @@ public final class GetCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      defaultValue = "1000",
       description =
-          "Maximum number of keys; 0 reads all, in pages at one revision (default: ${DEFAULT-VALUE}).")
-  private int limit;
+          "Maximum number of keys; 0 prints all, with one message for each in JSON (default: all).")
+  private @Nullable Integer limit;
 
   @Option(
       names = "--rev",
@@ -93,16 +93,18 @@ public final class GetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (limit < 0) {
+    if (limit != null && limit < 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("limit is " + limit + "; it must be at least 0");
     }
     KeyOptions keys = KeyOptions.of(key, rangeEnd, isPrefix, isFromKey);
     try (TrivetClient client = connection.connect()) {
-      if (limit == 0 && !keys.isOneKey() && !isCountOnly) {
+      // Only the order of keys can be read in pages.
+      boolean isPaged = limit == null ? !output.isJson() && target == Target.KEY : limit == 0;
+      if (isPaged && !keys.isOneKey() && !isCountOnly) {
         printAll(client.keys().list(query(keys), PAGE));
         return 0;
       }
-      RangeResponse found = client.keys().range(query(keys).limit(limit));
+      RangeResponse found = client.keys().range(query(keys).limit(limit == null ? 0 : limit));
       output.show(
           () -> found,
           () ->

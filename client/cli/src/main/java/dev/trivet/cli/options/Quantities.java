@@ -2,6 +2,7 @@ package dev.trivet.cli.options;
 
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durations;
+import dev.trivet.errors.ErrorCode;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -38,6 +39,18 @@ public final class Quantities {
       String number = text.strip();
       warnings.accept(
           "warning: %s %s means %s seconds; add a unit for longer, as in %sh or %sd"
+              .formatted(option, number, number, number, number));
+    }
+    return duration;
+  }
+
+  /** A duration after which data is destroyed or moved, so that a wrong unit is costly. */
+  public static Duration durationWithUnit(String option, String text) {
+    Duration duration = Durations.parse(text);
+    if (isBare(text) && duration.isPositive()) {
+      String number = text.strip();
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "%s %s needs a unit, as in %ss, %sh or %sd"
               .formatted(option, number, number, number, number));
     }
     return duration;

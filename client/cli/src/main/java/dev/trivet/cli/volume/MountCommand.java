@@ -1,6 +1,7 @@
 package dev.trivet.cli.volume;
 
 import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -8,9 +9,11 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.VolumeMount;
 import dev.trivet.mount.WriteBudget;
 import dev.trivet.mount.kernel.MountOptions;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +25,11 @@ import picocli.CommandLine.Parameters;
     description = "Mount a volume, and serve it until it is unmounted or interrupted. Needs root.",
     footer = "Example: trivet mount --create data /mnt/data")
 public final class MountCommand implements Callable<Integer> {
+  /** Outlasts the lease of a mount that has died, and the replay of its journal. */
+  private static final Duration LEASE_WAIT = Duration.ofSeconds(20);
+
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
   @Mixin private final MetricsOption metrics = new MetricsOption();
@@ -47,23 +55,22 @@ public final class MountCommand implements Callable<Integer> {
           "Honor set-user-ID bits, set-group-ID bits and file capabilities. Anyone who may write to the volume can then become root on this machine.")
   private boolean allowsSuid;
 
+  @Option(names = "--nonempty", description = "Mount even if that hides files or another volume.")
+  private boolean mayHide;
+
   private volatile boolean hasFailed;
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     try (MetricsOption.Endpoint endpoint = metrics.start();
         TrivetClient client = connection.connect()) {
+      if (!mayHide) {
+        requireVacant();
+      }
       if (mayCreate) {
         var _ = client.volumes().create(volume, 0, true);
       }
-      VolumeMount mount =
-          VolumeMount.openInProcess(
-              client,
-              volume,
-              directory,
-              holder(),
-              WriteBudget.ofHeap(),
-              new MountOptions(isReadOnly, allowsSuid));
+      VolumeMount mount = openWhenFree(client);
       endpoint.add(mount::addMetrics);
       Runtime.getRuntime()
           .addShutdownHook(
@@ -87,6 +94,48 @@ public final class MountCommand implements Callable<Integer> {
       }
       mount.awaitEnd();
       return exitCode(mount);
+    }
+  }
+
+  private void requireVacant() throws IOException {
+    if (VolumeMount.wouldHideFiles(directory)) {
+      throw new CommandFailure(
+          ErrorCode.DIRECTORY_NOT_EMPTY.exception(
+              directory + " has files or another volume, which the mount would hide"),
+          "move the files away or unmount the volume; --nonempty mounts over them");
+    }
+  }
+
+  private VolumeMount openWhenFree(TrivetClient client) throws InterruptedException {
+    long end = System.nanoTime() + LEASE_WAIT.toNanos();
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        return VolumeMount.openInProcess(
+            client,
+            volume,
+            directory,
+            holder(),
+            WriteBudget.ofHeap(),
+            new MountOptions(isReadOnly, allowsSuid));
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.VOLUME_IN_USE) {
+          throw e;
+        }
+        if (System.nanoTime() - end >= 0) {
+          // The cluster's text suggests that waiting would help.
+          throw ErrorCode.VOLUME_IN_USE.exception(
+              String.valueOf(e.getMessage())
+                  .replaceFirst(
+                      "whose session ends in -?\\d+ ms unless renewed", "which still holds it"),
+              e);
+        }
+        if (isFirst) {
+          output.hint(
+              "volume %s is in use; waiting up to %d s in case its holder has died"
+                  .formatted(volume, LEASE_WAIT.toSeconds()));
+        }
+        Thread.sleep(RETRY_PAUSE);
+      }
     }
   }
 

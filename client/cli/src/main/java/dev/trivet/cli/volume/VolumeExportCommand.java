@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -47,6 +48,9 @@ final class VolumeExportCommand implements Callable<Integer> {
           "The archive, compressed if it ends in .gz, .zst, .xz or .bz2; - is standard output.")
   private String file = "";
 
+  @Option(names = "--force", description = "Overwrite a file that is not empty.")
+  private boolean mayOverwrite;
+
   @Override
   public Integer call() throws IOException {
     Compression compression = Compression.ofName(file);
@@ -69,7 +73,11 @@ final class VolumeExportCommand implements Callable<Integer> {
     }
   }
 
-  private static void requirePlaceForFile(Path file) {
+  private void requirePlaceForFile(Path file) throws IOException {
+    if (!mayOverwrite && Files.isRegularFile(file) && Files.size(file) > 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          file + " already exists; use --force to overwrite it");
+    }
     if (Files.isDirectory(file)) {
       throw new CommandFailure(
           ErrorCode.LOCAL_IO.exception(file + ": is a directory"), "give the archive's file name");

@@ -49,18 +49,17 @@ final class VolumeSnapshotCommand {
           List<String> arguments) {
     SnapshotArgument snapshot = SnapshotArgument.parse(arguments);
     try (TrivetClient client = connection.connect()) {
+      if (!arguments.getLast().contains("@") && isVolume(client, snapshot.name())) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            snapshot.name()
+                + " is a volume, so the snapshot's name may be missing; add one after the last volume, or write VOLUME@NAME");
+      }
       List<VolumeSnapshot> taken =
           client.volumes().snapshots().create(snapshot.name(), snapshot.volumes());
       show(
           taken,
           output,
           () -> taken.forEach(each -> output.line("created snapshot " + fullName(each))));
-      if (!arguments.getLast().contains("@") && isVolume(client, snapshot.name())) {
-        output.hint(
-            ("warning: NAME is a volume, but it was taken as the snapshot's name and has no snapshot"
-                    + " itself; to include it, add a name after the last volume")
-                .replace("NAME", snapshot.name()));
-      }
       return 0;
     }
   }
@@ -69,9 +68,12 @@ final class VolumeSnapshotCommand {
     try {
       var _ = client.volumes().get(name);
       return true;
-    } catch (TrivetException _) {
-      // The snapshot is taken, so not even a failure of this lookup may fail the command.
-      return false;
+    } catch (TrivetException e) {
+      return switch (e.code()) {
+        // A user who may not read a volume of that name cannot mean it.
+        case VOLUME_NOT_FOUND, PERMISSION_DENIED, INVALID_ARGUMENT -> false;
+        default -> throw e;
+      };
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.cli.internal.backup;
 
+import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
@@ -19,6 +20,10 @@ public final class Intervals {
    * @param verifyEvery "0" or "never" for no verification
    */
   public static BackupSchedule schedule(String every, String verifyEvery, Output output) {
+    if (isImplausible(every)) {
+      // With --keep-last, the backups of a few minutes would replace all older ones.
+      var _ = Quantities.durationWithUnit("--every", every);
+    }
     boolean verifies = !verifyEvery.strip().matches("(?i)0[smhd]?|never");
     return BackupSchedule.newBuilder()
         .setIntervalMillis(parse("--every", every, output).toMillis())
@@ -33,7 +38,7 @@ public final class Intervals {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           option + " must be between 1s and 366d, got " + text);
     }
-    if (text.strip().matches("[0-9.]+") && interval.compareTo(PLAUSIBLE) < 0) {
+    if (isImplausible(text)) {
       output.hint(
           "warning: "
               + option
@@ -41,5 +46,9 @@ public final class Intervals {
                   .replace("N", text.strip()));
     }
     return interval;
+  }
+
+  private static boolean isImplausible(String text) {
+    return text.strip().matches("[0-9.]+") && Durations.parse(text).compareTo(PLAUSIBLE) < 0;
   }
 }
