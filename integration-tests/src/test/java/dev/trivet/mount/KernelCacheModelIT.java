@@ -1,19 +1,24 @@
 package dev.trivet.mount;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Resources;
 import dev.trivet.mount.kernel.Answers;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
+import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.testing.Seeds;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Random changes through three kernel mounts. After each, every mount must show the model's names,
@@ -101,6 +106,23 @@ final class KernelCacheModelIT extends KernelMounts {
 
     assertThat(runProgram(mounts, Seeds.first())).as("seed %d", Seeds.first()).isEqualTo("agrees");
     assertThat(mounts).anyMatch(each -> each.delayedChanges() > 0);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_UNSPECIFIED", "SHARING_STRICT", "SHARING_DELEGATED"})
+  void contentAndLinkCountsEqualThoseOfALocalDirectory(Sharing mode) throws Exception {
+    List<Mounted> mounts =
+        mode == Sharing.SHARING_UNSPECIFIED
+            ? List.of(mount(node.newVolume(0, Durability.DURABILITY_FSYNC)))
+            : mountThrice(node.newSharedVolume(mode), "", RequestObserver.NONE);
+    String settings =
+        "seed, steps, local = %d, 150, '%s'\n"
+            .formatted(Seeds.first(), Files.createDirectory(folder.resolve("local")));
+    String program = Resources.toString(Resources.getResource("posix/compare.py"), UTF_8);
+
+    assertThat(run(mounts.getFirst(), pathsOf(mounts) + settings + program))
+        .as("seed %d", Seeds.first())
+        .isEqualTo("agrees");
   }
 
   @Test

@@ -249,6 +249,18 @@ final class JournalHolderTest {
     assertThat(tail(1, 2)).isEqualTo(entries("c"));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 512, BLOCK})
+  void aBlankSectorBeforeAnIntactRecordIsNotTheEnd(int offset) throws IOException {
+    append(1, 1, "a".repeat(2 * BLOCK));
+    append(1, 2, "b");
+    files.write(0, offset, ByteBuffer.allocate(512));
+
+    restart();
+
+    assertThat(tail(1, 0)).isEqualTo(UNKNOWN);
+  }
+
   @Test
   void noFlippedBitOfTheLastRecordIsTakenForTheEnd() throws IOException {
     append(1, 1, "a");

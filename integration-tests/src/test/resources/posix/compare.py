@@ -1,0 +1,106 @@
+# Makes the same random calls in a local directory and through mounts of one volume, and prints the first difference.
+# The test defines "seed", "steps", "mounts" and the directory "local".
+import ctypes, errno, mmap, os, random, sys
+
+NAMES = 'abc'
+BLOCK = 4096
+# A mount shares the stored data of a copy only from 256 KiB on.
+SIZES = 1, 100, BLOCK, 70_000, 300_000
+PUNCH_HOLE = 0x03
+libc = ctypes.CDLL(None, use_errno=True)
+
+
+class Side:
+    """The files as one kind of file system has them. Every write is synced, so all mounts must show it."""
+
+    def __init__(self, is_local):
+        self.is_local, self.appenders = is_local, []
+
+    def use(self, path, flags, call):
+        fd = os.open(path, flags | os.O_CREAT)
+        try:
+            result = call(fd)
+            os.fsync(fd)
+            return result
+        finally:
+            os.close(fd)
+
+    def write(self, path, other, offset, data):
+        return self.use(path, os.O_WRONLY, lambda fd: os.pwrite(fd, data, offset))
+
+    def write_directly(self, path, other, offset, data):
+        with mmap.mmap(-1, BLOCK) as aligned:
+            aligned.write(data[:BLOCK])
+            flags = os.O_WRONLY | (0 if self.is_local else os.O_DIRECT)
+            return self.use(path, flags, lambda fd: os.pwrite(fd, aligned, offset // BLOCK * BLOCK))
+
+    def truncate(self, path, other, offset, data):
+        os.truncate(path, offset)
+
+    def punch(self, path, other, offset, data):
+        place = ctypes.c_long(offset), ctypes.c_long(len(data))
+        return self.use(path, os.O_RDWR, lambda fd: libc.fallocate(fd, PUNCH_HOLE, *place))
+
+    def copy(self, path, other, offset, data):
+        def copy_to(target):
+            with open(other, 'rb') as source:
+                if os.path.sameopenfile(source.fileno(), target):
+                    return None
+                os.lseek(target, offset, os.SEEK_SET)
+                return sum(iter(lambda: os.copy_file_range(source.fileno(), target, 1 << 20), 0))
+        return self.use(path, os.O_WRONLY, copy_to)
+
+    def open_appender(self, path, other, offset, data):
+        # The descriptor stays open and is not synced.
+        self.appenders.append(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | (os.O_TRUNC if offset % 2 else 0)))
+        if len(self.appenders) > 4:
+            os.close(self.appenders.pop(0))
+
+    def append(self, path, other, offset, data):
+        for fd in self.appenders:
+            os.write(fd, data[:100])
+            os.fsync(fd)
+
+    def link(self, path, other, offset, data):
+        os.link(other, path)
+
+    def unlink(self, path, other, offset, data):
+        os.unlink(path)
+
+    def rename(self, path, other, offset, data):
+        os.rename(other, path)
+
+
+def outcome(call, *arguments):
+    try:
+        return call(*arguments)
+    except OSError as error:
+        return errno.errorcode[error.errno]
+
+
+def look(path):
+    with open(path, 'rb') as file:
+        found = os.fstat(file.fileno())
+        return found.st_nlink, found.st_size, hash(file.read())
+
+
+def require(step, what, seen, expected):
+    if seen != expected:
+        print(f'step {step}, {what}: {seen} instead of {expected}')
+        sys.exit()
+
+
+random.seed(seed)
+model, volume = Side(True), Side(False)
+CALLS = 'write write write_directly truncate punch copy copy open_appender open_appender append append link unlink rename'.split()
+for step in range(steps):
+    call, mount, (name, other) = random.choice(CALLS), random.choice(mounts), random.sample(NAMES, 2)
+    rest = random.randrange(random.choice(SIZES) + 1), random.randbytes(random.choice(SIZES))
+    expected = outcome(getattr(model, call), f'{local}/{name}', f'{local}/{other}', *rest)
+    require(step, call, outcome(getattr(volume, call), f'{mount}/{name}', f'{mount}/{other}', *rest), expected)
+    # Looking makes the kernel fetch attributes, which would hide what it has got wrong.
+    if random.random() < 0.3 or step == steps - 1:
+        for name in NAMES:
+            for mount in mounts:
+                require(step, f'{mount}/{name}', outcome(look, f'{mount}/{name}'), outcome(look, f'{local}/{name}'))
+print('agrees')
