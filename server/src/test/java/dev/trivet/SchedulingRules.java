@@ -53,6 +53,7 @@ final class SchedulingRules {
           "JournalBarrier",
           "JournalRecovery",
           "KeyService",
+          "LastWrites",
           "LayoutDuty",
           "LeaderCallContexts",
           "LeaderFailureDetector",
