@@ -8,6 +8,10 @@ with_key() ( # with_key KEY_FILE CA_FILE PATH [CURL_OPTION...]: a request to S3
     -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:4}" "$AWS_ENDPOINT_URL/$3"
 )
 has_backup() { [[ $(wrapped cluster status) == *'last successful backup'* ]]; }
+has_saved_token() { # on the first server, with the repository's variables
+  { printed how-to/backup-restore.md 'Make a backup' | grep '^export .*s3:'; echo 'trivet backup definitions'; } |
+    sed "s|https://s3.example.com|$backup_endpoint|" | shell_on 1 "${backup_variables[@]}" 2>&1 | grep '^secret  *app-token' >/dev/null
+}
 secret_of_app() { local at; at=$(server_of app); on "$at" exec "$(container_of "$at" app)" cat /run/secrets/app-token; }
 has_app_token() { secret_of_app | cmp - "$work/kept/app-token"; }
 
@@ -37,9 +41,6 @@ set_up_what_is_lost() {
   cp "$client"/{s3.env,ca.pem} "$work/kept"
   create_bucket "$client/s3.env" photos
   with_key "$client/s3.env" "$client/ca.pem" photos/cat -T "$home/LICENSE"
-  head -c 100 /dev/urandom | tee "$work/kept/app-token" | secret app-token
-  on 1 service create --detach --no-resolve-image --name app --network host --secret app-token --stop-signal KILL \
-    --entrypoint sleep "$POSTGRES_IMAGE" 1d >/dev/null
   {
     printed how-to/alerts.md 'Send alerts' 1
     printed how-to/backup-restore.md 'Make a backup' | grep -v '^trivet '
@@ -50,6 +51,12 @@ set_up_what_is_lost() {
   [[ $(stat -c %a "$client/trivet-recovery.json") == 600 ]] || fail "others can read the recovery file"
   cp "$client/trivet-recovery.json" "$work/kept"
   within 180 "the first backup has ended" has_backup
+  # This secret is newer than the copy of the recovery file. The service makes a backup whenever it starts.
+  head -c 100 /dev/urandom | tee "$work/kept/app-token" | secret app-token
+  on 1 service create --detach --no-resolve-image --name app --network host --secret app-token --stop-signal KILL \
+    --entrypoint sleep "$POSTGRES_IMAGE" 1d >/dev/null
+  on 1 service update --detach --force trivet-backups >/dev/null
+  within 240 "a backup has the new secret" has_saved_token
 }
 
 test_rebuild() {

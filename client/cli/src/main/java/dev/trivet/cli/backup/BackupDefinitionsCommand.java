@@ -11,9 +11,10 @@ import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.internal.definitions.Definitions;
+import dev.trivet.proto.internal.definitions.DockerObject;
 import dev.trivet.proto.internal.definitions.SavedService;
 import dev.trivet.proto.webhooks.ExportedWebhook;
-import dev.trivet.swarm.internal.restore.SwarmDefinitions;
+import dev.trivet.swarm.internal.restore.SwarmSecrets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "definitions",
-    description = "List a backup's services and webhooks, and the swarm secrets that it lacks.",
+    description = "List a backup's services, swarm secrets and webhooks.",
     footer = {
       "-o json prints the services' variables too. 'trivet swarm redeploy' creates the services.",
       "Example: trivet backup definitions --repo /mnt/backups --restore-webhooks"
@@ -66,18 +67,27 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
     }
     List<SavedService> services = definitions.getSwarm().getServicesList();
     output.show(
-        () -> definitions,
+        () -> withoutSecrets(definitions),
         () ->
             Stream.concat(
                     services.stream().map(each -> each.getService().getName()),
                     definitions.getWebhooksList().stream().map(ExportedWebhook::getName))
                 .toList(),
         () -> print(definitions));
-    Set<String> secrets = SwarmDefinitions.secretsOf(services);
+    Set<String> secrets = SwarmSecrets.lackingIn(definitions.getSwarm());
     if (!secrets.isEmpty()) {
       output.hint(DefinitionsOption.describeLacking(secrets));
     }
     return 0;
+  }
+
+  /** Only their names remain. */
+  private static Definitions withoutSecrets(Definitions definitions) {
+    Definitions.Builder shown = definitions.toBuilder();
+    if (shown.hasSwarm()) {
+      shown.getSwarmBuilder().getSecretsBuilderList().forEach(DockerObject.Builder::clearSpec);
+    }
+    return shown.build();
   }
 
   private void print(Definitions definitions) {
@@ -94,6 +104,7 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
         .getNetworksList()
         .forEach(n -> table.row("network", n.getName(), "", ""));
     definitions.getSwarm().getConfigsList().forEach(c -> table.row("config", c.getName(), "", ""));
+    definitions.getSwarm().getSecretsList().forEach(s -> table.row("secret", s.getName(), "", ""));
     definitions.getWebhooksList().forEach(w -> table.row("webhook", w.getName(), "", ""));
     table.print(output);
   }

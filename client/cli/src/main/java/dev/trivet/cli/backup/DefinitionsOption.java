@@ -12,6 +12,7 @@ import dev.trivet.settings.OfOneCommand;
 import dev.trivet.swarm.docker.Daemon;
 import dev.trivet.swarm.docker.DaemonAddress;
 import dev.trivet.swarm.internal.restore.SwarmDefinitions;
+import dev.trivet.swarm.internal.restore.SwarmSecrets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +28,8 @@ final class DefinitionsOption implements OfOneCommand {
       paramLabel = "URL",
       description = "Save this Docker daemon's stacks, or 'none'.")
   private String daemon = "";
+
+  private final SwarmSecrets secrets = new SwarmSecrets();
 
   /** Rejects a malformed value before any work. */
   void check() {
@@ -58,11 +61,24 @@ final class DefinitionsOption implements OfOneCommand {
               definitions.getLacksStacks() || definitions.getSwarm().getServicesCount() > 0)
           .build();
     }
-    Set<String> secrets = SwarmDefinitions.secretsOf(definitions.getSwarm().getServicesList());
-    if (!secrets.isEmpty()) {
-      progress.note(describeLacking(secrets));
+    if (definitions.hasSwarm()) {
+      addSecrets(definitions, address().orElseThrow(), progress);
     }
     return definitions.build();
+  }
+
+  /** Stacks without their secrets cannot be deployed, so a failure is a finding. */
+  private void addSecrets(Definitions.Builder definitions, DaemonAddress url, Progress progress) {
+    try {
+      definitions.getSwarmBuilder().addAllSecrets(secrets.read(url, definitions.getSwarm()));
+    } catch (TrivetException e) {
+      progress.note("warning: cannot read the swarm's secrets: " + e.getMessage());
+      definitions.setLacksStacks(true);
+    }
+    Set<String> lacking = SwarmSecrets.lackingIn(definitions.getSwarm());
+    if (!lacking.isEmpty()) {
+      progress.note(describeLacking(lacking));
+    }
   }
 
   static String describeLacking(Set<String> secrets) {

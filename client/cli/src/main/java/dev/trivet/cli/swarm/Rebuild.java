@@ -104,8 +104,9 @@ final class Rebuild {
               status.getClusterId(),
               backups -> {
                 String id = restoreData(backups, cluster.client(), status.getRevision(), mark);
-                secrets.create(file);
-                List<String> services = deploy(backups.stacksAsOf(id), cluster.client());
+                ServiceBackups.Stacks stacks = backups.stacksAsOf(id);
+                secrets.create(file, stacks.swarm());
+                List<String> services = deploy(stacks, cluster.client());
                 if (!request.isRehearsal()) {
                   restoreWebhooks(backups, cluster.client(), id);
                   // Only now, or a backup without the stacks would become the newest.

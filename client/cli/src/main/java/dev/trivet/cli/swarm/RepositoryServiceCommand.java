@@ -134,9 +134,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     @Option(names = "--no-stacks", description = "Save no stacks, and mount no Docker socket.")
     private boolean omitsStacks;
 
-    @Option(
-        names = "--recovery-file-only",
-        description = "Only write the recovery file again, as after a new swarm secret.")
+    @Option(names = "--recovery-file-only", description = "Only write the recovery file again.")
     private boolean onlyWritesFile;
 
     @Option(names = "--no-encryption", description = "Make no key if none is given.")

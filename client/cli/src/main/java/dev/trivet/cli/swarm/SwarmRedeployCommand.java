@@ -17,9 +17,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "redeploy",
-    description = "Create the services, networks and configs of a backup that the swarm lacks.",
+    description =
+        "Create the services, networks, configs and secrets of a backup that the swarm lacks.",
     footer = {
-      "Restore the data and create the swarm secrets first. The command names what is missing.",
+      "Restore the data first. The command names what is missing.",
       "Example: trivet swarm redeploy blog"
     })
 final class SwarmRedeployCommand implements Callable<Integer> {

@@ -148,7 +148,7 @@ final class GettingBackIT {
   }
 
   @Test
-  void aBackupBringsBackServicesAndWebhooksAndNamesTheSecretsThatItLacks() {
+  void aBackupBringsBackServicesSecretsAndWebhooks() {
     shell(
         """
         echo title >c.conf
@@ -191,7 +191,7 @@ final class GettingBackIT {
                     + create
                     + "open --no-encryption; ! grep -ra c_app open"))
         .contains("gets no stacks and no webhooks");
-    assertThat(shell(create + "c")).contains("lacks these swarm secrets", "c-password");
+    assertThat(shell(create + "c")).doesNotContain("secrets");
     assertThat(shell("trivet backup create --stacks-from unix:///srv/none --repo c"))
         .contains("warning: the backup lacks the stacks");
     shell(
@@ -204,14 +204,13 @@ final class GettingBackIT {
         """);
 
     assertThat(shell("! trivet swarm redeploy c --repo c --yes"))
-        .contains("docker secret create c-password FILE", "trivet backup restore --volume c_data");
+        .contains("trivet backup restore --volume c_data");
     assertThat(shell("docker service ls; docker network ls")).doesNotContain(" c_");
 
     assertThat(
             shell(
                 """
                 trivet backup restore --repo c --volume c_data
-                echo hunter3 | docker secret create c-password -
                 trivet swarm redeploy c c-host --repo c --yes
                 """))
         .contains("c_back, with another subnet", "create the network c_default\n");
@@ -219,7 +218,7 @@ final class GettingBackIT {
     assertThat(
             shell(
                 "await c_app c-host; inside c_app 'cat /data/table /site /run/secrets/*; echo $TOKEN'"))
-        .isEqualTo("first\ntitle\nhunter3\nswordfish");
+        .isEqualTo("first\ntitle\nhunter2\nswordfish");
     assertThat(shell("docker stack services c; docker network inspect -f {{.Internal}} c_back"))
         .contains("c_app")
         .endsWith("true");

@@ -2,8 +2,8 @@ package dev.trivet.swarm.internal.restore;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.internal.definitions.RecoveryFile;
+import dev.trivet.proto.internal.definitions.SavedSwarm;
 import dev.trivet.swarm.docker.internal.api.Service;
 import dev.trivet.swarm.internal.Deployment;
 import dev.trivet.swarm.internal.Image;
@@ -64,39 +64,8 @@ public final class RecoverySecrets {
         (option, name) ->
             file.putBackupFiles(
                 option, contents.getOrDefault(name, ByteString.EMPTY).toStringUtf8()));
-    if (file.getBackupCommandList().contains(RepositoryServices.READS_STACKS)) {
-      file.putAllSwarmSecrets(secretsOfServices());
-    }
     return file.setClusterSecret(contents.getOrDefault(clusterSecretName(), ByteString.EMPTY))
         .setCa(contents.getOrDefault(ca, ByteString.EMPTY).toStringUtf8());
-  }
-
-  /** A secret that comes from a driver may be unreadable, which must not cost the other keys. */
-  private Map<String, ByteString> secretsOfServices() {
-    Set<String> names = new TreeSet<>();
-    try {
-      names.addAll(
-          SwarmDefinitions.secretsOf(
-              SwarmDefinitions.read(session.manager(), _ -> {}).getServicesList()));
-      Secrets.KINDS.forEach(kind -> Secrets.of(kind, names).forEach(names::remove));
-      for (String name : session.swarm().templatedSecrets()) {
-        if (names.remove(name)) {
-          session
-              .progress()
-              .say(
-                  "warning: the recovery file lacks the swarm secret %s, because Docker does not reveal its template"
-                      .formatted(name));
-        }
-      }
-      return new TreeMap<>(read(names));
-    } catch (TrivetException e) {
-      session
-          .progress()
-          .say(
-              "warning: the recovery file lacks the swarm secrets %s: %s"
-                  .formatted(names, e.getMessage()));
-      return Map.of();
-    }
   }
 
   /** Throws CHECK_FAILED if the nodes were installed with another secret than the file's. */
@@ -109,9 +78,10 @@ public final class RecoverySecrets {
     }
   }
 
-  /** Creates those of the services' secrets that the swarm lacks. */
-  public void create(RecoveryFile file) {
-    Set<String> existing = session.swarm().secrets().keySet();
+  /** Creates the secrets in a file of version 0.6 that neither the swarm nor the backup has. */
+  public void create(RecoveryFile file, SavedSwarm backup) {
+    Set<String> existing = new TreeSet<>(session.swarm().secrets().keySet());
+    backup.getSecretsList().forEach(secret -> existing.add(secret.getName()));
     file.getSwarmSecretsMap()
         .forEach(
             (name, content) -> {

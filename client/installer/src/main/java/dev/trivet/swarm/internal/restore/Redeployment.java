@@ -19,9 +19,11 @@ import dev.trivet.swarm.internal.Steps;
 import dev.trivet.swarm.internal.adopt.Jobs;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -75,14 +77,18 @@ public final class Redeployment {
       check(services, unrestored);
       confirm.accept("Create " + String.join(", ", created) + "?");
       createNetworks(services);
-      createConfigs(services);
+      createFiles(
+          "config", services, ContainerSpec::configs, swarm.configIds(), saved.getConfigsList());
+      createFiles(
+          "secret", services, ContainerSpec::secrets, swarm.secrets(), saved.getSecretsList());
       services.forEach(this::create);
     }
     return created;
   }
 
   private void check(List<ServiceSpec> services, Set<String> unrestored) {
-    Set<String> secrets = swarm.secrets().keySet();
+    Set<String> secrets = new TreeSet<>(swarm.secrets().keySet());
+    saved.getSecretsList().forEach(secret -> secrets.add(secret.getName()));
     Set<String> configs = new TreeSet<>(swarm.configIds().keySet());
     saved.getConfigsList().forEach(config -> configs.add(config.getName()));
     Set<String> obstacles = new TreeSet<>();
@@ -147,15 +153,21 @@ public final class Redeployment {
         () -> manager.post("/networks/create", spec));
   }
 
-  private void createConfigs(List<ServiceSpec> services) {
+  /** Creates those of the services' configs or secrets that the swarm lacks. */
+  private void createFiles(
+      String kind,
+      List<ServiceSpec> services,
+      Function<ContainerSpec, List<ContainerSpec.FileReference>> used,
+      Map<String, String> existing,
+      List<DockerObject> files) {
     Set<String> wanted = new TreeSet<>();
-    services.forEach(service -> wanted.addAll(namesOf(service.container().configs())));
-    wanted.removeAll(swarm.configIds().keySet());
-    for (DockerObject config : saved.getConfigsList()) {
-      if (wanted.contains(config.getName())) {
+    services.forEach(service -> wanted.addAll(namesOf(used.apply(service.container()))));
+    wanted.removeAll(existing.keySet());
+    for (DockerObject file : files) {
+      if (wanted.contains(file.getName())) {
         progress.change(
-            "create the config " + config.getName(),
-            () -> manager.post("/configs/create", specOf(config)));
+            "create the " + kind + " " + file.getName(),
+            () -> manager.post("/" + kind + "s/create", specOf(file)));
       }
     }
   }
