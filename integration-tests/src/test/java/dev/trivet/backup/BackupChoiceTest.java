@@ -113,6 +113,30 @@ final class BackupChoiceTest {
   }
 
   @Test
+  void whatIsLeftOutIsNamedAndComesBackIntoTheBackupsOnRequest() throws Exception {
+    production.importFiles("db", "orders", "all of them");
+    var _ = production.run("volume create cache --backup=false");
+    production.importFiles("cache", "page", "rendered");
+    var _ = production.run("bucket create artifacts --backup=false");
+
+    String id = backUp(production);
+
+    Result listed = offline("backup ls -o value " + id + repo);
+    assertThat(succeeded(listed)).isEqualTo("db");
+    assertThat(listed.err()).contains("leaves out volume cache", "leaves out bucket artifacts");
+    assertThat(production.client.cluster().status().getVerdict().getDetailsList())
+        .contains("Backups leave out volume cache, bucket artifacts.");
+    try (BackupNode fresh = new BackupNode(directory.resolve("fresh"))) {
+      assertThat(fresh.attempt("backup restore" + repo).err()).contains("leaves out volume cache");
+      assertThat(fresh.run("volume ls -o value")).isEqualTo("db");
+    }
+    var _ = production.run("volume update cache --backup");
+    var _ = production.run("bucket update artifacts --backup");
+    assertThat(succeeded(offline("backup ls -o value " + backUp(production) + repo)).lines())
+        .containsOnly("db", "cache", "artifacts");
+  }
+
+  @Test
   void aBackupThatLacksTheStacksIsAFindingUntilTheNextOne() {
     var _ =
         production.run(

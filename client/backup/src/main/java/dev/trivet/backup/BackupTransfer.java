@@ -281,7 +281,7 @@ public final class BackupTransfer {
       case EXCERPT -> sources.add(part.getExcerpt());
       case MARK -> mark = part.getMark();
       case RANGE -> addStep(part.getRange());
-      case END -> root.setEnd(part.getEnd());
+      case END -> root.setEnd(part.getEnd()).addAllLeftOut(part.getLeftOutList());
       case KIND_NOT_SET -> throw newerCluster();
     }
   }
@@ -519,6 +519,7 @@ public final class BackupTransfer {
         .setUsers(keys.getUsers())
         .setVolumes(count(index, Section.Kind.VOLUME))
         .setBuckets(count(index, Section.Kind.BUCKET))
+        .setLeftOut(index.getLeftOutCount())
         .setServices(index.getDefinitions().getSwarm().getServicesCount())
         .setLacksStacks(index.getDefinitions().getLacksStacks())
         .setWebhooks(index.getDefinitions().getWebhooksCount())

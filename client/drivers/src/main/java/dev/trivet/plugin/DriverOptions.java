@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param root null if none of uid, gid and mode is given
  * @param sharing unspecified if the option is not given
  * @param spares null if the option is not given
+ * @param backup null if the option is not given
  */
 public record DriverOptions(
     @Nullable Long quota,
@@ -45,7 +46,8 @@ public record DriverOptions(
     @Nullable SnapshotSchedule schedule,
     @Nullable RootDirectory root,
     Sharing sharing,
-    @Nullable Boolean spares) {
+    @Nullable Boolean spares,
+    @Nullable Boolean backup) {
 
   private static final String DURABILITY = "durability";
   private static final String FROM = "from";
@@ -55,6 +57,7 @@ public record DriverOptions(
   private static final String SHARING = "sharing";
   private static final String SUID = "suid";
   private static final String SPARES = "spares";
+  private static final String BACKUP = "backup";
   private static final String QUOTA = "quota";
 
   /** The name that other drivers use for the quota. */
@@ -85,6 +88,7 @@ public record DriverOptions(
     Long quota = null;
     Boolean shared = null;
     Boolean spares = null;
+    Boolean backup = null;
     Sharing sharing = Sharing.SHARING_UNSPECIFIED;
     Durability durability = Durability.DURABILITY_UNSPECIFIED;
     String from = "";
@@ -102,6 +106,10 @@ public record DriverOptions(
       }
       if (option.getKey().equals(SPARES)) {
         spares = isOn(option);
+        continue;
+      }
+      if (option.getKey().equals(BACKUP)) {
+        backup = isOn(option);
         continue;
       }
       if (option.getKey().equals(SHARING)) {
@@ -132,7 +140,7 @@ public record DriverOptions(
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "unknown option '"
                 + option.getKey()
-                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, from, snapshots, uid, gid, mode, ro and suid");
+                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, backup, from, snapshots, uid, gid, mode, ro and suid");
       }
       long bytes = ByteSize.parse(option.getValue().getStringValue());
       if (quota != null && bytes != quota) {
@@ -150,7 +158,8 @@ public record DriverOptions(
         schedule,
         RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")),
         sharing,
-        spares);
+        spares,
+        backup);
   }
 
   /** For a volume that is not shared, although its StorageClass names a mode for those that are. */
@@ -164,7 +173,8 @@ public record DriverOptions(
         schedule,
         root,
         Sharing.SHARING_UNSPECIFIED,
-        spares);
+        spares,
+        backup);
   }
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
@@ -233,6 +243,10 @@ public record DriverOptions(
           "volume %s exists with spares=%s; see 'trivet volume update'"
               .formatted(name, volume.getSpares()));
     }
+    if (backup != null && backup == volume.getSkipsBackups()) {
+      throw ErrorCode.VOLUME_EXISTS.exception(
+          "volume %s exists with backup=%s; see 'trivet volume update'".formatted(name, !backup));
+    }
     if (mount != null && !mount.equals(volume.getDriverMountOptions())) {
       throw ErrorCode.VOLUME_EXISTS.exception(
           "volume "
@@ -252,6 +266,7 @@ public record DriverOptions(
             .setShared(SharingModes.isShared(shared, sharing))
             .setSharing(sharing)
             .setSpares(Boolean.TRUE.equals(spares))
+            .setSkipsBackups(Boolean.FALSE.equals(backup))
             .setIfAbsent(true);
     if (schedule != null) {
       request.setSnapshotSchedule(schedule);

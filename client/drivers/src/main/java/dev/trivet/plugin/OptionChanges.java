@@ -113,6 +113,8 @@ final class OptionChanges {
         .ifPresent(update::setSharing);
     changed(before.spares(), wanted.spares(), false, volume.getSpares())
         .ifPresent(update::setSpares);
+    changed(before.backup(), wanted.backup(), true, !volume.getSkipsBackups())
+        .ifPresent(isBackedUp -> update.setSkipsBackups(!isBackedUp));
     changed(
             before.schedule(),
             wanted.schedule(),

@@ -35,6 +35,7 @@ final class OptionChangesTest {
           quota:1k     | ''                          | quota_bytes: 0
           ''           | durability:close            | durability: DURABILITY_CLOSE
           shared:true  | spares:true                 | shared: false spares: true
+          ''           | backup:false                | skips_backups: true
           ''           | shared:false                | shared: false
           shared:true  | sharing:delegated           | sharing: SHARING_DELEGATED
           from:a uid:1 | ''                          | ''

@@ -5,6 +5,7 @@ import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.health.ClusterVerdict;
+import dev.trivet.api.health.LeftOutOfBackups;
 import dev.trivet.api.health.StateFindings;
 import dev.trivet.api.health.Viewer;
 import dev.trivet.api.space.SpaceMonitor;
@@ -31,6 +32,7 @@ import dev.trivet.proto.api.RestoreResponse;
 import dev.trivet.proto.api.TransferLeaderRequest;
 import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.console.Finding;
+import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.layout.LayoutStatus;
 import dev.trivet.proto.layout.SetZone;
 import dev.trivet.proto.log.Command;
@@ -58,6 +60,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -154,6 +157,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     ClusterVerdict.Alarms alarms;
     List<String> blocked;
     List<Finding> others;
+    Optional<String> leftOut;
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
@@ -163,6 +167,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       others =
           StateFindings.of(
               view, viewer, unusableAccessKeys.applyAsLong(view), about.clock().millis());
+      leftOut = LeftOutOfBackups.describe(view, viewer);
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
@@ -190,7 +195,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setFeatureLevel(featureLevel())
         .setSpace(space.space())
         .addAllMembers(members);
-    return status.setVerdict(ClusterVerdict.of(status.build(), alarms, blocked, others)).build();
+    Verdict.Builder verdict =
+        ClusterVerdict.of(status.build(), alarms, blocked, others).toBuilder();
+    leftOut.filter(_ -> verdict.getHasQuorum()).ifPresent(verdict::addDetails);
+    return status.setVerdict(verdict).build();
   }
 
   private Viewer caller(Rows rows) {

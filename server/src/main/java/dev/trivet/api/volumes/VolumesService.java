@@ -139,6 +139,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
       create.setRoot(request.getRoot());
     }
     create.setSpares(request.getSpares());
+    create.setSkipsBackups(request.getSkipsBackups());
     if (request.hasDriverMountOptions()) {
       create.setDriverMountOptions(request.getDriverMountOptions());
     }

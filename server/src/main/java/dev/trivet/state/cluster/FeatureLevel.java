@@ -76,7 +76,10 @@ public final class FeatureLevel {
             .anyMatch(each -> each.getSetXattr().hasExists())) {
       return VERSION_0_7;
     }
-    if (command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()) {
+    if (command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()
+        || command.getCreateVolume().getSkipsBackups()
+        || command.getUpdateVolume().hasSkipsBackups()
+        || command.getObject().getUpdateBucket().hasSkipsBackups()) {
       return VERSION_0_7;
     }
     if (command.getStandby().getBegin().getLogIndex() != 0

@@ -106,6 +106,9 @@ public final class BucketCommands {
       }
       bucket.setQuotaBytes(command.getQuotaBytes());
     }
+    if (command.hasSkipsBackups()) {
+      bucket.setSkipsBackups(command.getSkipsBackups());
+    }
     if (command.hasObjectLock()) {
       ObjectLocks.requireValid(command.getObjectLock());
       bucket.setObjectLock(command.getObjectLock());

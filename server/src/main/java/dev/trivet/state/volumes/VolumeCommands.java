@@ -82,6 +82,7 @@ public final class VolumeCommands {
             .setQuotaBytes(command.getQuotaBytes())
             .setShared(command.getShared())
             .setSpares(command.getSpares())
+            .setSkipsBackups(command.getSkipsBackups())
             .setNextInode(InodeRules.ROOT + 1)
             .setInodeCount(1)
             .setCreatedMillis(context.timeMillis())
@@ -245,6 +246,9 @@ public final class VolumeCommands {
     }
     if (command.hasShared()) {
       changed.setShared(command.getShared());
+    }
+    if (command.hasSkipsBackups()) {
+      changed.setSkipsBackups(command.getSkipsBackups());
     }
     if (command.hasSpares()) {
       changed.setSpares(command.getSpares());

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupIndex;
+import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.internal.definitions.Definitions;
 import dev.trivet.proto.snapshot.SnapshotEnd;
@@ -17,7 +18,11 @@ import java.util.List;
  * The index of a backup of either format, without its lists of chunks and extents in parsed form.
  */
 public record SavedIndex(
-    BackupHead head, List<SavedSection> sections, SnapshotEnd end, Definitions definitions) {
+    BackupHead head,
+    List<SavedSection> sections,
+    SnapshotEnd end,
+    Definitions definitions,
+    List<Section> leftOut) {
   /** Parses a {@code BackupIndex}. The result shares the array. */
   public static SavedIndex parse(byte[] payload) throws IOException {
     ByteString bytes = UnsafeByteOperations.unsafeWrap(payload);
@@ -37,7 +42,11 @@ public record SavedIndex(
       }
     }
     return new SavedIndex(
-        rest.getHead(), List.copyOf(sections), rest.getEnd(), rest.getDefinitions());
+        rest.getHead(),
+        List.copyOf(sections),
+        rest.getEnd(),
+        rest.getDefinitions(),
+        rest.getLeftOutList());
   }
 
   /** The {@link SavedSection#header} of each section. */

@@ -6,6 +6,7 @@ import dev.trivet.backup.internal.transfer.ScheduleReport;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
+import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.repository.Verifier;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.internal.backup.RepositoryOptions;
@@ -91,6 +92,7 @@ public final class BackupCommand {
           () -> listing,
           () -> listing.getSectionsList().stream().map(Section::getName).toList(),
           () -> printSections(listing, output));
+      listing.getLeftOutList().forEach(each -> output.hint(describeLeftOut(each)));
       BackupSummary backup = listing.getBackups(0);
       if (backup.getLostExtents() > 0) {
         LostData.lines(listing.getLostNamesList(), backup.getLostTotal()).forEach(output::hint);
@@ -265,13 +267,20 @@ public final class BackupCommand {
     }
   }
 
+  static String describeLeftOut(Section section) {
+    return "the backup leaves out " + Sections.describe(section) + ", which has backup=false";
+  }
+
   private static List<String> stripped(@Nullable List<String> ids) {
     return ids == null ? List.of() : ids.stream().map(String::strip).distinct().toList();
   }
 
   private static BackupListing contents(Repository repository, String id) {
     BackupSummary backup = repository.summary(new BackupFinder(repository).idOf(id));
-    BackupListing.Builder listing = BackupListing.newBuilder().addBackups(backup);
+    BackupListing.Builder listing =
+        BackupListing.newBuilder()
+            .addBackups(backup)
+            .addAllLeftOut(repository.openIndex(backup).leftOut());
     for (SectionIndex each : repository.openIndex(backup).headers()) {
       if (each.getSection().getKind() != Section.Kind.CLUSTER) {
         listing.addSections(each.getSection()).addAllLostNames(each.getLostNamesList());
@@ -283,7 +292,16 @@ public final class BackupCommand {
   private static void printBackups(BackupListing listing, Output output) {
     Table table =
         new Table(
-            "ID", "CLUSTER", "REVISION", "KEYS", "VOLUMES", "BUCKETS", "SIZE", "SENT", "STATE");
+            "ID",
+            "CLUSTER",
+            "REVISION",
+            "KEYS",
+            "VOLUMES",
+            "BUCKETS",
+            "LEFT-OUT",
+            "SIZE",
+            "SENT",
+            "STATE");
     for (BackupSummary backup : listing.getBackupsList()) {
       table.row(
           backup.getId(),
@@ -292,6 +310,7 @@ public final class BackupCommand {
           backup.getKeys(),
           backup.getVolumes(),
           backup.getBuckets(),
+          backup.getLeftOut(),
           ProgressBar.size(backup.getSizeBytes()),
           ProgressBar.size(backup.getSentBytes()),
           backup.getLostExtents() > 0

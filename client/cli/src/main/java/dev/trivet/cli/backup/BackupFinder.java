@@ -243,6 +243,14 @@ final class BackupFinder {
         .orElse(null);
   }
 
+  /** Names the volumes and buckets that a restore of everything does not bring back. */
+  void noteLeftOut(BackupSummary backup) {
+    repository
+        .openIndex(backup)
+        .leftOut()
+        .forEach(each -> note(BackupCommand.describeLeftOut(each)));
+  }
+
   /** Names an earlier backup for each wanted volume or bucket that has been emptied since. */
   void warnOfEmptied(BackupSummary backup, Predicate<Section> isWanted) {
     Set<String> empty =

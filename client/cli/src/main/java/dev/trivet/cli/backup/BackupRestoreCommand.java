@@ -136,6 +136,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
       if (backup.getLostExtents() > 0 && target.equals(RestoreTransfer.Target.EVERYTHING)) {
         repository.progress().note("warning: " + LostData.describe(backup));
       }
+      if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
+        finder.noteLeftOut(backup);
+      }
       finder.warnOfEmptied(
           backup,
           each ->

@@ -63,6 +63,7 @@ public final class ServiceBackups implements Backups {
   public RestoreReport restoreEverything(TrivetClient client, String id, long revisionBump) {
     BackupSummary backup = repository.summary(id);
     finder.warnOfEmptied(backup, _ -> true);
+    finder.noteLeftOut(backup);
     RestoreReport report =
         new RestoreTransfer(client, repository, backup, RestoreTransfer.Target.EVERYTHING)
             .runDespiteDamage(revisionBump);

@@ -77,6 +77,8 @@ public final class VolumeCommand {
                   "Implies --shared. strict (the default): the cluster decides every change. delegated: a mount"
                       + " changes the files that only it uses as on an exclusive volume; faster.")
           @Nullable String sharing,
+      @Option(names = "--backup", description = "With =false, backups leave it out.")
+          @Nullable Boolean isBackedUp,
       @Mixin RootDirectoryOptions rootOptions,
       @Mixin OwnerOption owner,
       @Option(names = "--if-absent", description = "Succeed if the volume already exists.")
@@ -94,6 +96,7 @@ public final class VolumeCommand {
               .setDurability(rule)
               .setShared(SharingModes.isShared(isShared, mode))
               .setSharing(mode)
+              .setSkipsBackups(Boolean.FALSE.equals(isBackedUp))
               .setIfAbsent(ifAbsent);
       if (root != null) {
         request.setRoot(root);
@@ -188,6 +191,8 @@ public final class VolumeCommand {
               description =
                   "Let further replicas of a swarm service wait for the volume; =false ends that.")
           @Nullable Boolean hasSpares,
+      @Option(names = "--backup", description = "With =false, backups leave it out.")
+          @Nullable Boolean isBackedUp,
       @Option(
               names = "--dismiss-conflict",
               description = "Clear the verdict's finding that two mounts wrote a mapped file.")
@@ -198,9 +203,10 @@ public final class VolumeCommand {
         && isShared == null
         && sharing == null
         && hasSpares == null
+        && isBackedUp == null
         && !dismissesConflict) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "nothing to change: give --quota, --owner, --durability, --shared, --sharing, --spares or --dismiss-conflict");
+          "nothing to change: give --quota, --owner, --durability, --shared, --sharing, --spares, --backup or --dismiss-conflict");
     }
     UpdateVolume.Builder change =
         UpdateVolume.newBuilder().setName(name).setDismissConflict(dismissesConflict);
@@ -213,6 +219,9 @@ public final class VolumeCommand {
     }
     if (isShared != null) {
       change.setShared(isShared);
+    }
+    if (isBackedUp != null) {
+      change.setSkipsBackups(!isBackedUp);
     }
     if (hasSpares != null) {
       change.setSpares(hasSpares);

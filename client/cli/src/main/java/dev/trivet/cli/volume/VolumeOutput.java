@@ -89,6 +89,9 @@ final class VolumeOutput {
     if (volume.getShared()) {
       output.line("sharing:  " + SharingModes.nameOf(volume.getSharing()));
     }
+    if (volume.getSkipsBackups()) {
+      output.line("backup:   no");
+    }
     if (volume.getSpares()) {
       output.line("spares:   yes");
     }

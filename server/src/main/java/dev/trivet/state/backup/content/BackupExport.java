@@ -29,6 +29,7 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -41,6 +42,7 @@ public final class BackupExport {
   private final Rows rows;
   private final Consumer<BackupPart> target;
   private final ChunkWriter chunks;
+  private final List<Section> leftOut = new ArrayList<>();
   private SnapshotEnd end = SnapshotEnd.getDefaultInstance();
 
   private BackupExport(
@@ -106,7 +108,7 @@ public final class BackupExport {
     export.volumes();
     export.buckets();
     export.chunks.flush();
-    target.accept(BackupPart.newBuilder().setEnd(export.end).build());
+    target.accept(BackupPart.newBuilder().setEnd(export.end).addAllLeftOut(export.leftOut).build());
   }
 
   private void keys(SnapshotPart part) {
@@ -149,6 +151,10 @@ public final class BackupExport {
               .setName(volume.getName())
               .setVolumeId(volume.getId())
               .setSizeBytes(volume.getUsedBytes());
+      if (volume.getSkipsBackups()) {
+        leftOut.add(section.build());
+        continue;
+      }
       begin(volume.hasClaim() ? section.setClaim(volume.getClaim()) : section);
       SavedVolumes.write(rows, volume, chunks);
     }
@@ -160,12 +166,17 @@ public final class BackupExport {
     do {
       page = ObjectQueries.buckets(rows, after, _ -> true, BUCKET_PAGE);
       for (BucketRecord bucket : page) {
-        begin(
+        Section.Builder section =
             Section.newBuilder()
                 .setKind(Section.Kind.BUCKET)
                 .setName(bucket.getName())
-                .setSizeBytes(bucket.getSizeBytes()));
-        SavedBuckets.write(rows, bucket, chunks);
+                .setSizeBytes(bucket.getSizeBytes());
+        if (bucket.getSkipsBackups()) {
+          leftOut.add(section.build());
+        } else {
+          begin(section);
+          SavedBuckets.write(rows, bucket, chunks);
+        }
         after = bucket.getName();
       }
     } while (page.size() == BUCKET_PAGE);

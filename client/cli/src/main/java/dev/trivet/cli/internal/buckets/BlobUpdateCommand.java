@@ -32,7 +32,7 @@ public class BlobUpdateCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (options.isEmpty()) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("give --quota, --versioning or --owner");
+      throw ErrorCode.INVALID_ARGUMENT.exception("give --quota, --versioning, --backup or --owner");
     }
     Consumer<Blobs> update = options.updateOf(BlobAddress.parseBucket(bucket), output);
     try (TrivetClient client = connection.connect()) {

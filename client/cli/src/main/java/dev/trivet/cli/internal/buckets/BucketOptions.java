@@ -34,8 +34,11 @@ final class BucketOptions implements OfOneCommand {
       description = "The owner; '' opens the bucket to every user. Needs the root role.")
   private @Nullable String owner;
 
+  @Option(names = "--backup", description = "With =false, backups leave it out.")
+  private @Nullable Boolean isBackedUp;
+
   boolean isEmpty() {
-    return quota == null && versioning == null && owner == null;
+    return quota == null && versioning == null && owner == null && isBackedUp == null;
   }
 
   /** Validates the options, and returns the action that applies them. */
@@ -47,11 +50,14 @@ final class BucketOptions implements OfOneCommand {
     if (versioning != null) {
       update.setVersioning(parse(versioning));
     }
+    if (isBackedUp != null) {
+      update.setSkipsBackups(!isBackedUp);
+    }
     return blobs -> {
       if (owner != null) {
         blobs.setBucketOwner(bucket, owner);
       }
-      if (update.hasQuotaBytes() || update.hasVersioning()) {
+      if (update.hasQuotaBytes() || update.hasVersioning() || update.hasSkipsBackups()) {
         blobs.updateBucket(update.build());
       }
     };

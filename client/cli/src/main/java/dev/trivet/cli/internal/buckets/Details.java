@@ -42,6 +42,7 @@ public record Details(Output output) {
     field("dead", bucket.getDeadBytes() + " bytes");
     field("quota", bucket.getQuotaBytes() == 0 ? "none" : bucket.getQuotaBytes() + " bytes");
     field("versioning", lowerCase(bucket.getVersioning()));
+    field("backup", bucket.getSkipsBackups() ? "no" : "");
     field("object lock", bucket.hasObjectLock() ? "enabled" : "");
   }
 
