@@ -85,6 +85,7 @@ public final class DirectoryMirror implements AutoCloseable {
    * @param stamp DEVICE:INODE:SIZE:CHANGE_TIME
    */
   private record Listed(State state, String stamp) {
+    @SuppressWarnings("EnumOrdinal") // The bytes do not outlive the process.
     static Listed of(ByteString bytes) {
       return new Listed(State.values()[bytes.byteAt(0)], bytes.substring(1).toString(ISO_8859_1));
     }
