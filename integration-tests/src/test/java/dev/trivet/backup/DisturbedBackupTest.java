@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Connection;
+import dev.trivet.backup.internal.s3.S3Transport;
 import dev.trivet.backup.internal.transfer.ScheduleReport;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
@@ -81,8 +81,8 @@ final class DisturbedBackupTest {
   @CanIgnoreReturnValue
   private Set<DisturbingProxy.Fault> run(long seed) {
     try (DisturbingProxy proxy = new DisturbingProxy(seed)) {
-      S3Connection.Endpoint endpoint =
-          new S3Connection.Endpoint(proxy.start(), "us-east-1", "id", "secret", "");
+      S3Transport.Endpoint endpoint =
+          new S3Transport.Endpoint(proxy.start(), "us-east-1", "id", "secret", "");
       run(
           new Random(seed),
           proxy,

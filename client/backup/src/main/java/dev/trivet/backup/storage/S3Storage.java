@@ -3,10 +3,10 @@ package dev.trivet.backup.storage;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Connection;
 import dev.trivet.backup.internal.s3.S3Rejection;
 import dev.trivet.backup.internal.s3.S3Request;
 import dev.trivet.backup.internal.s3.S3Response;
+import dev.trivet.backup.internal.s3.S3Transport;
 import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -39,8 +39,8 @@ public final class S3Storage implements Storage {
   /** A page of a listing, and the token of the next; empty for none. */
   private record Page(List<Entry> entries, String next) {}
 
-  private final S3Connection connection;
-  private final S3Connection.Endpoint endpoint;
+  private final S3Transport connection;
+  private final S3Transport.Endpoint endpoint;
   private final Retries retries;
   private final String bucket;
   private final String prefix;
@@ -56,12 +56,12 @@ public final class S3Storage implements Storage {
    *
    * @param prefix empty, or ending in a slash
    */
-  public S3Storage(S3Connection.Endpoint endpoint, String bucket, String prefix, Retries retries) {
+  public S3Storage(S3Transport.Endpoint endpoint, String bucket, String prefix, Retries retries) {
     this.endpoint = endpoint;
     this.bucket = bucket;
     this.prefix = prefix;
     this.retries = retries;
-    this.connection = new S3Connection(endpoint, null, retries);
+    this.connection = new S3Transport(endpoint, null, retries);
   }
 
   @Override
@@ -308,7 +308,7 @@ public final class S3Storage implements Storage {
       SdkHttpMethod method,
       S3Request request,
       byte @Nullable [] body,
-      S3Connection.Reader<T> reader) {
+      S3Transport.Reader<T> reader) {
     try {
       return connection.send(
           method,
@@ -355,7 +355,7 @@ public final class S3Storage implements Storage {
   private TrivetException failure(String verb, String name, IOException cause) {
     return ErrorCode.REPOSITORY_UNUSABLE.exception(
         "cannot %s %s%s at %s: %s"
-            .formatted(verb, location(), name, endpoint, S3Connection.reason(cause)),
+            .formatted(verb, location(), name, endpoint, S3Transport.reason(cause)),
         cause);
   }
 }

@@ -8,7 +8,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Connection;
+import dev.trivet.backup.internal.s3.S3Transport;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -64,9 +64,9 @@ final class S3StorageTest {
 
   @Test
   void aFailureToConnectIsNamedPlainly() {
-    assertThat(S3Connection.reason(new UnknownHostException())).isEqualTo("unknown host");
+    assertThat(S3Transport.reason(new UnknownHostException())).isEqualTo("unknown host");
     assertThat(
-            S3Connection.reason(new SSLHandshakeException("PKIX", new CertPathBuilderException())))
+            S3Transport.reason(new SSLHandshakeException("PKIX", new CertPathBuilderException())))
         .contains("not signed by a trusted");
   }
 
@@ -155,7 +155,7 @@ final class S3StorageTest {
   private Storage open(Retries.Limits limits) {
     URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     return new S3Storage(
-        new S3Connection.Endpoint(uri, "us-east-1", "id", "secret", "token"),
+        new S3Transport.Endpoint(uri, "us-east-1", "id", "secret", "token"),
         "bucket",
         "",
         new Retries(limits, _ -> {}));

@@ -1,6 +1,6 @@
 package dev.trivet.cli.options;
 
-import dev.trivet.backup.internal.s3.S3Connection;
+import dev.trivet.backup.internal.s3.S3Transport;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.s3client.S3Signer;
@@ -38,8 +38,8 @@ public final class S3KeyOptions {
    * @param sessionToken empty unless the key is temporary
    */
   public record Key(String id, String secret, String sessionToken, String region) {
-    public S3Connection.Endpoint at(URI server) {
-      return new S3Connection.Endpoint(server, region, id, secret, sessionToken);
+    public S3Transport.Endpoint at(URI server) {
+      return new S3Transport.Endpoint(server, region, id, secret, sessionToken);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.trivet.cli.internal.buckets;
 
 import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Connection;
+import dev.trivet.backup.internal.s3.S3Transport;
 import dev.trivet.cli.internal.s3import.BucketImport;
 import dev.trivet.cli.internal.s3import.ImportOptions;
 import dev.trivet.cli.internal.s3import.ImportReport;
@@ -163,7 +163,7 @@ final class BucketImportCommand implements Callable<Integer> {
     }
   }
 
-  private S3Connection.Endpoint endpoint() {
+  private S3Transport.Endpoint endpoint() {
     if (url.contains("@")) {
       // The URL is not quoted, because it may hold a secret key.
       throw ErrorCode.INVALID_ARGUMENT.exception(

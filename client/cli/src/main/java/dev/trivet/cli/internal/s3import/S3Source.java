@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Throwables;
 import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Connection;
 import dev.trivet.backup.internal.s3.S3Rejection;
 import dev.trivet.backup.internal.s3.S3Request;
 import dev.trivet.backup.internal.s3.S3Response;
+import dev.trivet.backup.internal.s3.S3Transport;
 import dev.trivet.backup.internal.s3.S3Xml;
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
@@ -41,20 +41,20 @@ import software.amazon.awssdk.http.TlsTrustManagersProvider;
 public final class S3Source implements AutoCloseable {
   private static final int MAX_DOCUMENT_BYTES = 512 << 10;
   private static final int MAX_BUCKET_LIST_BYTES = 16 << 20;
-  private final S3Connection.Endpoint endpoint;
+  private final S3Transport.Endpoint endpoint;
   private final Retries retries;
-  private final S3Connection connection;
+  private final S3Transport connection;
 
   /**
    * Does not connect yet.
    *
    * @param authorities a PEM file of the certificates to trust; null for the system's
    */
-  public S3Source(S3Connection.Endpoint endpoint, @Nullable Path authorities, Retries retries) {
+  public S3Source(S3Transport.Endpoint endpoint, @Nullable Path authorities, Retries retries) {
     this.endpoint = endpoint;
     this.retries = retries;
     this.connection =
-        new S3Connection(endpoint, authorities == null ? null : trusting(authorities), retries);
+        new S3Transport(endpoint, authorities == null ? null : trusting(authorities), retries);
   }
 
   /** For a caller that retries a body itself. */
@@ -92,7 +92,7 @@ public final class S3Source implements AutoCloseable {
     return send(SdkHttpMethod.GET, request, response -> response);
   }
 
-  <T> T get(S3Request request, S3Connection.Reader<T> reader) throws IOException {
+  <T> T get(S3Request request, S3Transport.Reader<T> reader) throws IOException {
     return send(SdkHttpMethod.GET, request, closing(reader));
   }
 
@@ -124,7 +124,7 @@ public final class S3Source implements AutoCloseable {
     connection.close();
   }
 
-  private static <T> S3Connection.Reader<T> closing(S3Connection.Reader<T> reader) {
+  private static <T> S3Transport.Reader<T> closing(S3Transport.Reader<T> reader) {
     return response -> {
       try (response) {
         return reader.read(response);
@@ -132,14 +132,14 @@ public final class S3Source implements AutoCloseable {
     };
   }
 
-  private <T> T send(SdkHttpMethod method, S3Request request, S3Connection.Reader<T> reader)
+  private <T> T send(SdkHttpMethod method, S3Request request, S3Transport.Reader<T> reader)
       throws IOException {
     try {
       return connection.send(method, request, null, response -> reader.read(successful(response)));
     } catch (S3Rejection e) {
       throw e;
     } catch (IOException e) {
-      String reason = S3Connection.reason(e);
+      String reason = S3Transport.reason(e);
       if (Throwables.getCausalChain(e).stream().anyMatch(S3Source::isUnreachable)) {
         throw ErrorCode.SOURCE_UNUSABLE.exception("cannot reach " + endpoint + ": " + reason, e);
       }

@@ -39,7 +39,7 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  * markers that some servers do not encode, separates delete markers from the versions around them,
  * drops unknown elements of configurations, and signs Accept-Encoding, which proxies rewrite.
  */
-public final class S3Connection implements AutoCloseable {
+public final class S3Transport implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
   /** More than any command has requests in flight. */
@@ -86,8 +86,7 @@ public final class S3Connection implements AutoCloseable {
    *
    * @param trust null for the system's certificate authorities
    */
-  public S3Connection(
-      Endpoint endpoint, @Nullable TlsTrustManagersProvider trust, Retries retries) {
+  public S3Transport(Endpoint endpoint, @Nullable TlsTrustManagersProvider trust, Retries retries) {
     this.endpoint = endpoint;
     this.retries = retries;
     this.credentials =
