@@ -469,6 +469,13 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>apache-client</artifactId>
         <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- Commons Compress brings a newer one. -->
+            <groupId>commons-codec</groupId>
+            <artifactId>commons-codec</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
