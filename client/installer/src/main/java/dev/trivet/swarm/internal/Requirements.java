@@ -89,9 +89,8 @@ final class Requirements {
    */
   static List<String> ofHost(Server server, HostFacts facts, List<Integer> nodePorts) {
     List<String> problems = new ArrayList<>();
-    // FUSE protocol 7.31. The 4.18 of Red Hat Enterprise Linux 8 has it too.
-    if (isOlder(facts.kernel(), 5, 2) && !facts.kernel().contains(".el8")) {
-      problems.add("runs Linux " + facts.kernel() + "; volumes need 5.2 or later");
+    if (isOlder(facts.kernel(), 5, 10)) {
+      problems.add("runs Linux " + facts.kernel() + "; volumes need 5.10 or later");
     }
     if (!facts.hasFuse()) {
       problems.add("has no /dev/fuse; run 'modprobe fuse' there");
