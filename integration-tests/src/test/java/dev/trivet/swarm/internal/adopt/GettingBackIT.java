@@ -227,6 +227,9 @@ final class GettingBackIT {
         .contains("c_app exists", "its replicas had the numbers [2]", " 0/0 ");
 
     assertThat(shell("trivet backup definitions --repo c -o json")).doesNotContain("hidden-path");
+    String first = "$(trivet backup ls --repo c -o value | grep -m 1 '^[0-9]')";
+    assertThat(shell("trivet backup definitions --repo c -o json " + first))
+        .contains("\"secrets\":[{\"name\":\"c-password\"}]");
     assertThat(
             shell(
                 "trivet backup definitions --repo c --restore-webhooks; trivet webhook ls -o json"))
