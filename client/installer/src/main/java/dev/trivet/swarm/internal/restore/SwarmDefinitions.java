@@ -22,7 +22,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -71,8 +71,8 @@ public final class SwarmDefinitions {
   }
 
   /** The secrets that these services need. */
-  public static SortedSet<String> secretsOf(List<SavedService> services) {
-    SortedSet<String> names = new TreeSet<>();
+  public static NavigableSet<String> secretsOf(List<SavedService> services) {
+    NavigableSet<String> names = new TreeSet<>();
     services.forEach(service -> names.addAll(service.getSecretsList()));
     return names;
   }

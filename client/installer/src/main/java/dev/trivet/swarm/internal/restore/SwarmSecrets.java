@@ -19,8 +19,8 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
@@ -35,8 +35,8 @@ public final class SwarmSecrets {
   private final Map<String, String> contents = new HashMap<>();
 
   /** The secrets that the services need, and that are neither saved nor made by the installer. */
-  public static SortedSet<String> lackingIn(SavedSwarm saved) {
-    SortedSet<String> names = SwarmDefinitions.secretsOf(saved.getServicesList());
+  public static NavigableSet<String> lackingIn(SavedSwarm saved) {
+    NavigableSet<String> names = SwarmDefinitions.secretsOf(saved.getServicesList());
     Secrets.KINDS.forEach(kind -> Secrets.of(kind, names).forEach(names::remove));
     saved.getSecretsList().forEach(secret -> names.remove(secret.getName()));
     return names;
