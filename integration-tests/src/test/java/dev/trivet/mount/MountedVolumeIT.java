@@ -144,7 +144,8 @@ final class MountedVolumeIT extends MountedVolumes {
       }
       byte[] bytes = "lost!".repeat(10_000).getBytes(StandardCharsets.US_ASCII);
       try (FileChannel all = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        assertThatThrownBy(() -> all.write(ByteBuffer.wrap(bytes))).hasMessageContaining("quota");
+        assertThatThrownBy(() -> all.write(ByteBuffer.wrap(bytes)))
+            .hasMessageContaining("No space");
         assertThat(read(file)).doesNotContain("lost");
 
         int accepted = all.write(ByteBuffer.wrap(bytes), 50_000);
@@ -175,9 +176,9 @@ final class MountedVolumeIT extends MountedVolumes {
       assertThat(sparse.write(ByteBuffer.allocate(8976), 4096)).isEqualTo(8976);
 
       assertThatThrownBy(() -> Files.createDirectory(directory.resolve("d")))
-          .hasMessageContaining("quota");
+          .hasMessageContaining("No space");
       assertThatThrownBy(() -> sparse.write(ByteBuffer.allocate(1), 0))
-          .hasMessageContaining("quota");
+          .hasMessageContaining("No space");
       assertThat(sparse.write(ByteBuffer.allocate(4096), 4096)).isEqualTo(4096);
       sparse.force(true);
     }
