@@ -252,12 +252,14 @@ final class DamageSweepTest {
   }
 
   /**
-   * These have no mirrors, so a damaged file may cost the rows in it, or the backup that it names.
+   * Before 0.6.0 these have no mirrors, so a damaged file may cost the rows in it, or the backup
+   * that it names.
    */
   @ParameterizedTest
   @MethodSource("releasedRepositories")
   void aDamagedFileOfAReleaseCostsOnlyWhatNeedsIt(Path archive) throws IOException {
     Map<String, byte[]> intact = unzip(archive);
+    boolean hasMirrors = intact.keySet().stream().anyMatch(name -> name.startsWith("mirror/"));
     storage.files.clear();
     storage.files.putAll(intact);
     Repository.Options options = new NotedProgress().options(RELEASED_KEY);
@@ -275,8 +277,9 @@ final class DamageSweepTest {
       damage.apply(intact, storage);
       if (damage.file().equals("config")) {
         assertOpensOnlyAfterAFlippedBit(damage, options);
-      } else if (damage.file().equals("backups/" + backup.getId())
-          || damage.file().equals(StoredFile.of(backup.getIndex()).name())) {
+      } else if (!hasMirrors
+          && (damage.file().equals("backups/" + backup.getId())
+              || damage.file().equals(StoredFile.of(backup.getIndex()).name()))) {
         assertThatThrownBy(() -> repository.openIndex(repository.summary(backup.getId())))
             .isInstanceOf(TrivetException.class);
       } else {
