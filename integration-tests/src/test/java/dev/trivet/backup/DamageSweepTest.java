@@ -338,11 +338,13 @@ final class DamageSweepTest {
       return;
     }
     storage.files.put(damage.file(), requireNonNull(intact.get(damage.file())));
-    // An open repository remembers the files that it has found damaged.
+    // An open repository remembers the files that it has read from their mirrors instead.
     Repository repaired =
-        repository.isEncrypted()
+        storage.names("").stream().noneMatch(name -> name.startsWith("mirror/"))
             ? repository
-            : Repository.open(storage, new NotedProgress().options(null));
+            : Repository.open(
+                storage,
+                new NotedProgress().options(repository.isEncrypted() ? RELEASED_KEY : null));
 
     assertThat(new Verifier(repaired, Verifier.Mode.QUICK).verify(kept).getBackupsList())
         .as("repaired after " + damage)

@@ -66,8 +66,7 @@ final class BackupCreateCommand implements Callable<Integer> {
   @Option(
       names = "--verify-every",
       paramLabel = "DURATION",
-      description =
-          "With --every: after a backup, read and check the repository if that was last done this long ago.")
+      description = "With --every: check the repository after a backup, this often.")
   private @Nullable String verifyEvery;
 
   @Option(names = "--offsite", description = "The repository outlives the cluster's servers.")
