@@ -275,7 +275,9 @@ final class DamageSweepTest {
 
     for (Damage damage : damages(intact)) {
       damage.apply(intact, storage);
-      if (damage.file().equals("config")) {
+      if (damage.file().equals("config") && hasMirrors) {
+        assertThat(Repository.open(storage, options).backups().getBackupsList()).isNotEmpty();
+      } else if (damage.file().equals("config")) {
         assertOpensOnlyAfterAFlippedBit(damage, options);
       } else if (!hasMirrors
           && (damage.file().equals("backups/" + backup.getId())
