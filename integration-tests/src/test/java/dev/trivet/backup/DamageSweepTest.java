@@ -252,14 +252,12 @@ final class DamageSweepTest {
   }
 
   /**
-   * Before 0.6.0 these have no mirrors, so a damaged file may cost the rows in it, or the backup
-   * that it names.
+   * These have no mirrors, so a damaged file may cost the rows in it, or the backup that it names.
    */
   @ParameterizedTest
   @MethodSource("releasedRepositories")
   void aDamagedFileOfAReleaseCostsOnlyWhatNeedsIt(Path archive) throws IOException {
     Map<String, byte[]> intact = unzip(archive);
-    boolean hasMirrors = intact.keySet().stream().anyMatch(name -> name.startsWith("mirror/"));
     storage.files.clear();
     storage.files.putAll(intact);
     Repository.Options options = new NotedProgress().options(RELEASED_KEY);
@@ -275,13 +273,10 @@ final class DamageSweepTest {
 
     for (Damage damage : damages(intact)) {
       damage.apply(intact, storage);
-      if (damage.file().equals("config") && hasMirrors) {
-        assertThat(Repository.open(storage, options).backups().getBackupsList()).isNotEmpty();
-      } else if (damage.file().equals("config")) {
+      if (damage.file().equals("config")) {
         assertOpensOnlyAfterAFlippedBit(damage, options);
-      } else if (!hasMirrors
-          && (damage.file().equals("backups/" + backup.getId())
-              || damage.file().equals(StoredFile.of(backup.getIndex()).name()))) {
+      } else if (damage.file().equals("backups/" + backup.getId())
+          || damage.file().equals(StoredFile.of(backup.getIndex()).name())) {
         assertThatThrownBy(() -> repository.openIndex(repository.summary(backup.getId())))
             .isInstanceOf(TrivetException.class);
       } else {
@@ -340,13 +335,11 @@ final class DamageSweepTest {
       return;
     }
     storage.files.put(damage.file(), requireNonNull(intact.get(damage.file())));
-    // An open repository remembers the files that it has read from their mirrors instead.
+    // An open repository remembers the files that it has found damaged.
     Repository repaired =
-        storage.names("").stream().noneMatch(name -> name.startsWith("mirror/"))
+        repository.isEncrypted()
             ? repository
-            : Repository.open(
-                storage,
-                new NotedProgress().options(repository.isEncrypted() ? RELEASED_KEY : null));
+            : Repository.open(storage, new NotedProgress().options(null));
 
     assertThat(new Verifier(repaired, Verifier.Mode.QUICK).verify(kept).getBackupsList())
         .as("repaired after " + damage)
@@ -375,12 +368,14 @@ final class DamageSweepTest {
     return all;
   }
 
+  /** That of 0.6.0 has mirrors, like the repositories of the other tests. */
   static List<Path> releasedRepositories() throws IOException, URISyntaxException {
     try (Stream<Path> files =
         Files.list(
             Path.of(requireNonNull(DamageSweepTest.class.getResource("/upgrade")).toURI()))) {
       return files
           .filter(file -> file.getFileName().toString().matches("backup-.*\\.zip"))
+          .filter(file -> !file.endsWith("backup-2d0479d5.zip"))
           .sorted()
           .toList();
     }
