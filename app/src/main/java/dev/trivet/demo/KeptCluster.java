@@ -1,6 +1,7 @@
 package dev.trivet.demo;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.PrivateDirectory;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ final class KeptCluster {
               + "; stop it with 'trivet demo --clean'");
     }
     delete();
-    Files.createDirectories(folder);
+    PrivateDirectory.create(folder);
     Files.createFile(file);
   }
 

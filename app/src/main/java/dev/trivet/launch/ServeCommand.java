@@ -165,8 +165,7 @@ final class ServeCommand implements Callable<Integer> {
   @Option(
       names = "--cors",
       paramLabel = "ORIGIN,...",
-      defaultValue = "*",
-      description = "Origins that may read HTTP responses (default: ${DEFAULT-VALUE}).")
+      description = "Origins of web pages that may use the HTTP API, or * (default: none).")
   private String cors = "";
 
   @Option(

@@ -163,8 +163,11 @@ final class OutputFormsIT {
           Use.after("access-key create l@", "access-key ls", "l@", "TK\\w{18}\n"),
           Use.of("access-key import", "mover SCRATCH/key", "old-id\n"),
           Use.refused("access-key rm", "TKNONE", 3),
-          Use.of("blob presign", "forms/kept --s3-endpoint s3.invalid " + S3_KEY, "http://\\S+\n"),
-          Use.refused("bench s3", "s3.invalid --clients 0 " + S3_KEY, 2),
+          Use.of(
+              "blob presign",
+              "forms/kept --s3-endpoint https://s3.invalid " + S3_KEY,
+              "https://\\S+\n"),
+          Use.refused("bench s3", "http://s3.invalid --clients 0 " + S3_KEY, 2),
           Use.of("role add", "a@", ""),
           Use.after("role add r@", "role rm", "r@", ""),
           Use.after("role add l@", "role ls", "", "(\\w+\n)+"),

@@ -207,7 +207,7 @@ final class S3ToolsIT {
 
   @Test
   void theBenchmarkMeasuresAndLeavesNoObjects() throws Exception {
-    String endpoints = String.join(",", cluster.s3Endpoints());
+    String endpoints = "http://" + String.join(",http://", cluster.s3Endpoints());
 
     String report =
         trivet(

@@ -5,6 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.api.ClientApi;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
+import dev.trivet.internal.PrivateDirectory;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.node.bootstrap.Bootstrap;
 import dev.trivet.node.bootstrap.BootstrapService;
@@ -123,6 +124,8 @@ public final class Node implements AutoCloseable {
     IdentityFile file = new IdentityFile(folder);
     SecureRandom random = new SecureRandom();
     Identity known = file.open(new InitialMember(options.name(), options.addresses()), random);
+    // Only now is it known to be a node's own, and not a shared one such as /tmp.
+    PrivateDirectory.create(folder);
     return known.isMember()
         ? known
         : BootstrapServer.wait(

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls the certificates of its ports
  * @param tokens the kind of tokens that it issues, which must be the same on all members
  * @param metricNameLimit how many volumes and buckets the metrics name; null for the default
- * @param origins the origins of web pages that may read its client port's responses
+ * @param origins the origins of web pages that may use its client port
  * @param s3 null if the node does not serve S3
  * @param accessKeySecret what the secret keys of S3 access keys are derived from
  * @param keyRetention how much key history it keeps while it is the leader
@@ -111,7 +111,7 @@ public record NodeOptions(
         new KeyRetention.All());
   }
 
-  /** Uses defaults for the rest: no TLS, simple tokens, and web pages of any origin. */
+  /** Uses defaults for the rest: no TLS, simple tokens, and no web page. */
   public NodeOptions(
       String name,
       Path data,
@@ -131,7 +131,7 @@ public record NodeOptions(
         NodeTls.NONE,
         TokenKind.SIMPLE,
         null,
-        CrossOrigin.ANY,
+        CrossOrigin.NONE,
         null,
         secret,
         new KeyRetention.All());

@@ -208,7 +208,8 @@ public final class S3Load implements AutoCloseable {
   private int send(Request request, OutputStream body) {
     List<String> current = endpoints.get();
     String endpoint = current.get(ThreadLocalRandom.current().nextInt(current.size()));
-    try (S3Connection s3 = new S3Connection(S3Endpoint.parse(endpoint), signer, TIMEOUT)) {
+    try (S3Connection s3 =
+        new S3Connection(S3Endpoint.parse("http://" + endpoint), signer, TIMEOUT)) {
       Response response = s3.send(request, body);
       if (!response.isSuccess() && response.status() != DISK_FULL) {
         recordFailure(request, response.toString());

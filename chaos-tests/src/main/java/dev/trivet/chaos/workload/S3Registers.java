@@ -46,7 +46,8 @@ final class S3Registers implements RegisterStore {
   private volatile @Nullable S3Signer signer;
 
   S3Registers(List<String> s3Endpoints) {
-    this.s3Endpoints = s3Endpoints.stream().map(S3Endpoint::parse).toList();
+    this.s3Endpoints =
+        s3Endpoints.stream().map(address -> S3Endpoint.parse("http://" + address)).toList();
   }
 
   @Override

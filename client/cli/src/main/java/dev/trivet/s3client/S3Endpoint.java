@@ -8,14 +8,14 @@ import java.util.Locale;
 /** The address of an S3 server, which is used in path style. */
 public record S3Endpoint(boolean isTls, String host, int port) {
   /**
-   * Parses {@code [http[s]://]HOST[:PORT][/]}.
+   * Parses {@code http[s]://HOST[:PORT][/]}.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT
    */
   public static S3Endpoint parse(String text) {
     String given = text.strip();
     try {
-      URI uri = new URI(given.contains("://") ? given : "http://" + given);
+      URI uri = new URI(given);
       boolean isTls = "https".equalsIgnoreCase(uri.getScheme());
       if ((isTls || "http".equalsIgnoreCase(uri.getScheme()))
           && uri.getHost() != null

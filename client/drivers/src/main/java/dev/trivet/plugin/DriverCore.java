@@ -1,6 +1,7 @@
 package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.internal.PrivateDirectory;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.plugin.keeper.DriverPaths;
 import dev.trivet.plugin.keeper.KeeperClient;
@@ -51,6 +52,8 @@ public final class DriverCore implements AutoCloseable {
   public static DriverCore start(
       DriverPaths paths, TrivetClient client, String holder, Duration wait) throws IOException {
     paths.createStateDirectory();
+    // A container's user ids mean other accounts on the server. Docker hides its own volumes too.
+    PrivateDirectory.create(paths.mounts());
     KeeperClient keeper = KeeperClient.start(paths);
     try {
       KernelMounts kernel = new KernelMounts(client, paths, keeper, holder, wait);

@@ -20,6 +20,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +67,18 @@ final class VolumePluginTest {
 
   private TrivetClient connect() {
     return TrivetClient.connect(List.of("127.0.0.1:" + silentNode.getLocalPort()));
+  }
+
+  @Test
+  void eachStartClosesTheMountsDirectoryToOtherAccounts() throws IOException {
+    Path mounts = folder.resolve("mounts");
+    plugin.close();
+    Files.setPosixFilePermissions(mounts, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    plugin = startPlugin();
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(mounts)))
+        .isEqualTo("rwx------");
   }
 
   @Test

@@ -60,6 +60,19 @@ final class AtomicDownloadIT {
   }
 
   @Test
+  void onlyItsOwnerReadsAPrivateFileWhateverItReplaces() throws IOException {
+    Path old = Files.writeString(folder.resolve("old"), "old");
+    Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rw-r--r--"));
+
+    for (Path file : List.of(old, folder.resolve("new"))) {
+      var _ = AtomicDownload.intoPrivate(file, _ -> "");
+
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+          .isEqualTo("rw-------");
+    }
+  }
+
+  @Test
   void whatIsReplacedKeepsItsPermissionsAndTheLinkToIt() throws IOException {
     Path old = Files.writeString(folder.resolve("old"), "old");
     Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-x--x"));

@@ -57,13 +57,13 @@ public record Served(
     this(services, interceptors, handlers, conversations, origins, (FrameService) null);
   }
 
-  /** For pages of any origin. */
+  /** For no web page. */
   public Served(
       List<BindableService> services,
       List<ServerInterceptor> interceptors,
       Map<String, HttpHandler> handlers,
       Map<String, StreamingHttpHandler> conversations) {
-    this(services, interceptors, handlers, conversations, CrossOrigin.ANY);
+    this(services, interceptors, handlers, conversations, CrossOrigin.NONE);
   }
 
   /** A copy with one more gRPC service. */

@@ -110,10 +110,11 @@ final class ConsoleHttpTest {
   }
 
   @Test
-  void corsIsOffForTheConsoleAlthoughTheGatewayAllowsEveryOrigin() throws IOException {
+  void byDefaultAPageOfAnotherOriginCanUseNeitherTheGatewayNorTheConsole() throws IOException {
     String origin = "Origin: http://other.test";
 
-    assertThat(send("OPTIONS /v3/kv/put", OWN_HOST, origin)).contains("access-control-allow");
+    assertThat(send("OPTIONS /v3/kv/put", OWN_HOST, origin)).doesNotContain("access-control");
+    assertThat(send("POST /v3/kv/put", OWN_HOST, origin)).startsWith("HTTP/1.1 403");
     assertThat(send("OPTIONS /ui/api/KV/Txn", OWN_HOST, origin)).doesNotContain("access-control");
     assertThat(send("GET /%75i/download/object", OWN_HOST, origin))
         .doesNotContain("access-control");

@@ -39,6 +39,15 @@ public final class AtomicDownload {
    * @param named the destination; a link is followed
    */
   public static <A> A into(Path named, Content<A> content) throws IOException {
+    return into(named, false, content);
+  }
+
+  /** The same for a file that only its owner may read, whatever the replaced one allowed. */
+  public static <A> A intoPrivate(Path named, Content<A> content) throws IOException {
+    return into(named, true, content);
+  }
+
+  private static <A> A into(Path named, boolean isPrivate, Content<A> content) throws IOException {
     // The kernel follows the links here: those in /dev/fd lead to pipes, which have no path.
     PosixFileAttributes old =
         Files.exists(named) ? Files.readAttributes(named, PosixFileAttributes.class) : null;
@@ -52,7 +61,7 @@ public final class AtomicDownload {
     // Without the file's own name, which may already be as long as a name can be.
     Path part = file.resolveSibling(".trivet-" + random + ".part");
     try {
-      if (old == null) {
+      if (old == null && !isPrivate) {
         Files.createFile(part);
       } else {
         // The new content may be as private as the old.
@@ -60,7 +69,7 @@ public final class AtomicDownload {
       }
       A known = write(part, content);
       if (old != null) {
-        grantAsBefore(part, old);
+        grantAsBefore(part, old, isPrivate ? OWNER_ALONE : old.permissions());
       }
       Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
       return known;
@@ -69,9 +78,10 @@ public final class AtomicDownload {
     }
   }
 
-  /** Grants the same access as the replaced file did. */
-  private static void grantAsBefore(Path part, PosixFileAttributes old) throws IOException {
-    Set<PosixFilePermission> permissions = old.permissions();
+  /** Gives the file the owner and group of the replaced one, and these permissions. */
+  private static void grantAsBefore(
+      Path part, PosixFileAttributes old, Set<PosixFilePermission> wanted) throws IOException {
+    Set<PosixFilePermission> permissions = wanted;
     try {
       var _ = Files.setOwner(part, old.owner());
     } catch (FileSystemException _) {

@@ -64,7 +64,7 @@ final class VolumeExportCommand implements Callable<Integer> {
       } else {
         print(
             "exported",
-            AtomicDownload.into(Path.of(file), out -> export(client, compression, out)),
+            AtomicDownload.intoPrivate(Path.of(file), out -> export(client, compression, out)),
             output);
       }
       return 0;

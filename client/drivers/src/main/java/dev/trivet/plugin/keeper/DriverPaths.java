@@ -1,9 +1,8 @@
 package dev.trivet.plugin.keeper;
 
+import dev.trivet.internal.PrivateDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 
 /**
  * The files that drivers and their keeper share on one server.
@@ -50,7 +49,6 @@ public record DriverPaths(Path socket, Path mounts) {
 
   /** Only root may enter it, because it holds session ids and leads to the FUSE descriptors. */
   public void createStateDirectory() throws IOException {
-    Files.setPosixFilePermissions(
-        Files.createDirectories(stateDirectory()), PosixFilePermissions.fromString("rwx------"));
+    PrivateDirectory.create(stateDirectory());
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.api.port.http;
 
+import com.google.common.net.InetAddresses;
 import dev.trivet.errors.ErrorCode;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -10,16 +11,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The CORS policy: which web pages may read HTTP responses, as with etcd's {@code --cors}. Only
- * browsers enforce it.
+ * The CORS policy: which web pages may use the HTTP API. A browser sends a simple POST or opens a
+ * WebSocket without a preflight request, so the node itself rejects other pages.
  *
  * @param allowed origins as a browser sends them, or {@code *} for all
  */
 public record CrossOrigin(Set<String> allowed) {
-  /** Pages of any origin, which is etcd's default too. */
+  /** Pages of any origin. */
   public static final CrossOrigin ANY = new CrossOrigin(Set.of("*"));
 
-  static final CrossOrigin NONE = new CrossOrigin(Set.of());
+  /** The default. */
+  public static final CrossOrigin NONE = new CrossOrigin(Set.of());
 
   private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
   private static final String HEADERS = "accept, content-type, authorization";
@@ -61,13 +63,29 @@ public record CrossOrigin(Set<String> allowed) {
   }
 
   /**
-   * Whether a page may open a WebSocket, for which browsers send no preflight request.
+   * Whether a request is served.
    *
-   * @param origin the request's origin; empty if it has none, which means that it is not from a
-   *     browser
+   * @param origin the request's origin; empty if it has none, which means that no script of a web
+   *     page has sent it
+   * @param host its Host header
    */
-  boolean isAllowed(String origin) {
-    return origin.isEmpty() || allowed.contains("*") || allowed.contains(origin);
+  boolean isAllowed(String origin, String host) {
+    return origin.isEmpty()
+        || allowed.contains("*")
+        || allowed.contains(origin)
+        || isOwn(origin, host);
+  }
+
+  /**
+   * WebSocket libraries send the node's own address as the origin. Without TLS, a name proves
+   * nothing, because any site can point its own name at the node (DNS rebinding).
+   */
+  private static boolean isOwn(String origin, String host) {
+    if (!origin.equals("http://" + host) || !isOrigin(origin)) {
+      return origin.equals("https://" + host);
+    }
+    String name = URI.create(origin).getHost();
+    return name.equals("localhost") || InetAddresses.isUriInetAddress(name);
   }
 
   /**

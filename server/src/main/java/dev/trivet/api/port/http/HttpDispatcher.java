@@ -40,6 +40,14 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       exchange.whole(HttpReply.text(400, "path or query: " + e.getMessage() + "\n"));
       return;
     }
+    String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
+    // The console has stricter rules of its own.
+    if (!origins.isAllowed(origin, request.headers().get(HttpHeaderNames.HOST, ""))
+        && !routes.isSameOriginOnly(request.uri())) {
+      exchange.whole(
+          HttpReply.text(403, "pages from " + origin + " may not use this node: see --cors\n"));
+      return;
+    }
     StreamingHttpHandler streaming = routes.findConversation(call.path());
     if (WebSocketUpgrade.isAsked(request)) {
       String rejection = rejection(request, streaming);
@@ -71,7 +79,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       return "WebSocket is supported only for streams, such as /v3/watch and /v3/lease/keepalive";
     }
     String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
-    return originsOf(request).isAllowed(origin)
+    return originsOf(request).isAllowed(origin, request.headers().get(HttpHeaderNames.HOST, ""))
         ? WebSocketUpgrade.refusal(request)
         : "pages from " + origin + " may not open a WebSocket here: see --cors";
   }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
@@ -34,7 +35,7 @@ final class CrossOriginTest {
   }
 
   @Test
-  void byDefaultAPageOfAnyOriginMayReadWhatEtcdLetsItRead() throws Exception {
+  void withAStarAPageOfAnyOriginMayReadWhatEtcdLetsItRead() throws Exception {
     try (ClientPort port = port(CrossOrigin.ANY)) {
       HttpResponse<String> asked = send(port, "OPTIONS", "/v3/kv/range", "http://a.example");
       HttpResponse<String> answer = send(port, "GET", "/page", "http://a.example");
@@ -64,11 +65,37 @@ final class CrossOriginTest {
   }
 
   @Test
-  void anEmptyListAllowsNoPage() throws Exception {
-    try (ClientPort port = port(CrossOrigin.parse(""))) {
-      assertThat(send(port, "GET", "/page", "http://a.example").headers().map())
+  void corsIsOffForTheConsoleAlthoughEveryOriginIsAllowed() throws Exception {
+    try (ClientPort port = port(CrossOrigin.ANY)) {
+      assertThat(send(port, "OPTIONS", "/ui/api/KV/Txn", "http://a.example").headers().map())
           .doesNotContainKey(ORIGIN);
     }
+  }
+
+  @Test
+  void anEmptyListAllowsNoPage() throws Exception {
+    try (ClientPort port = port(CrossOrigin.parse(""))) {
+      HttpResponse<String> response = send(port, "POST", "/page", "http://a.example");
+
+      assertThat(response.statusCode()).isEqualTo(403);
+      assertThat(response.headers().map()).doesNotContainKey(ORIGIN);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', node:2379, true",
+    "http://127.0.0.1:2379, 127.0.0.1:2379, true",
+    "http://[::1]:2379, [::1]:2379, true",
+    "http://localhost:2379, localhost:2379, true",
+    "https://node:2379, node:2379, true",
+    "http://rebound.example:2379, rebound.example:2379, false",
+    "http://127.0.0.1:8080, 127.0.0.1:2379, false",
+    "null, 127.0.0.1:2379, false"
+  })
+  void theOwnOriginIsAllowedUnlessAnotherSiteCanHaveIt(
+      String origin, String host, boolean isAllowed) {
+    assertThat(CrossOrigin.NONE.isAllowed(origin, host)).isEqualTo(isAllowed);
   }
 
   @ParameterizedTest
@@ -85,7 +112,7 @@ final class CrossOriginTest {
             new Served(
                 List.of(),
                 List.of(),
-                Map.of("/page", _ -> HttpReply.text(200, "page")),
+                Map.of("/page", _ -> HttpReply.text(200, "page"), "/ui/", new SameOriginOnly()),
                 Map.of(),
                 origins));
     port.start();
@@ -100,5 +127,17 @@ final class CrossOriginTest {
             .method(method, BodyPublishers.noBody())
             .build(),
         BodyHandlers.ofString());
+  }
+
+  private static final class SameOriginOnly implements HttpHandler {
+    @Override
+    public HttpReply answer(HttpCall call) {
+      return HttpReply.text(200, "console");
+    }
+
+    @Override
+    public boolean isSameOriginOnly() {
+      return true;
+    }
   }
 }

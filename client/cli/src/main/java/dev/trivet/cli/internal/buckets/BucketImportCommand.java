@@ -169,10 +169,6 @@ final class BucketImportCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the URL cannot hold credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
-    if (!url.contains(":")) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "the source has the form http[s]://HOST[:PORT]: got '" + url + "'");
-    }
     URI uri = URI.create(S3Endpoint.parse(url).toString());
     S3KeyOptions.Key key = accessKey.key();
     if (!key.region().matches("[A-Za-z0-9_-]+")) {
