@@ -44,7 +44,7 @@ final class NativeProvider extends Provider {
 
     @Override
     public Object newInstance(@Nullable Object parameter) throws NoSuchAlgorithmException {
-      return target.newInstance(parameter);
+      return getType().equals("Cipher") ? new GcmCipher() : target.newInstance(parameter);
     }
 
     @Override

@@ -3,6 +3,9 @@ package dev.trivet.internal.jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -44,6 +47,30 @@ final class NativeProviderTest {
     assertThat(decrypt(sealed)).isEqualTo(data);
     sealed[0] ^= 1;
     assertThatThrownBy(() -> decrypt(sealed)).isInstanceOf(AEADBadTagException.class);
+  }
+
+  /** As the JDK's TLS engine calls it: in place, in the middle of a larger array. */
+  @Test
+  void recordsInHeapBuffersLeaveNoDirectMemoryToTheCollector() throws GeneralSecurityException {
+    byte[] sealed = initialized(Cipher.getInstance(GCM), Cipher.ENCRYPT_MODE).doFinal(data);
+    BufferPoolMXBean direct =
+        ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+            .filter(pool -> pool.getName().equals("direct"))
+            .findFirst()
+            .orElseThrow();
+    long before = direct.getCount();
+
+    for (int i = 0; i < 200; i++) {
+      ByteBuffer record = ByteBuffer.allocate(4096).position(7).slice().put(data);
+      initialized(Cipher.getInstance(GCM, provider), Cipher.ENCRYPT_MODE)
+          .doFinal(record.duplicate().flip(), record.clear());
+      assertThat(record.flip()).isEqualTo(ByteBuffer.wrap(sealed));
+      initialized(Cipher.getInstance(GCM, provider), Cipher.DECRYPT_MODE)
+          .doFinal(record.duplicate(), record);
+      assertThat(record.flip()).isEqualTo(ByteBuffer.wrap(data));
+    }
+
+    assertThat(direct.getCount() - before).isLessThan(20);
   }
 
   @ParameterizedTest
