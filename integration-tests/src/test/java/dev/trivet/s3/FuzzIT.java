@@ -2,10 +2,13 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.api.edge.ProtobufFuzzTarget;
+import dev.trivet.api.gateway.JsonFuzzTarget;
 import dev.trivet.api.volumes.SessionFuzzTarget;
 import dev.trivet.extents.UploadFuzzTarget;
 import dev.trivet.frames.FrameFuzzTarget;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,13 +22,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A short seeded Jazzer run of each of the {@link FuzzTargets}, of the frame parser and of the
- * frames of uploads and sessions. For a longer search, set the properties {@code trivet.fuzz.runs}
- * and {@code trivet.fuzz.seed}. A failure shows its input in Base64.
+ * A short seeded Jazzer run of each parser that Trivet has written itself. The properties {@code
+ * trivet.fuzz.seconds} and {@code trivet.fuzz.seed} make a longer search, and {@code
+ * trivet.fuzz.targets} selects targets by a pattern. A failure shows its input in Base64.
  */
 @Tag("long")
 final class FuzzIT {
-  private static final int RUNS = Integer.getInteger("trivet.fuzz.runs", 10_000);
+  private static final int RUNS = 10_000;
+
+  /** For each target; 0 for {@link #RUNS} inputs, which are the same on every machine. */
+  private static final int SECONDS = Integer.getInteger("trivet.fuzz.seconds", 0);
+
+  private static final Pattern TARGETS =
+      Pattern.compile(System.getProperty("trivet.fuzz.targets", ""));
   private static final int SEED = Integer.getInteger("trivet.fuzz.seed", 1);
 
   /** What the targets use. Jazzer reads every class on its path before it starts. */
@@ -33,15 +42,20 @@ final class FuzzIT {
       Pattern.compile(
           "/target/|trivet-|jazzer|awssdk|reactive-streams|slf4j|guava|gson|protobuf|grpc-api|grpc-stub|rocksdb|failureaccess");
 
-  static Stream<Arguments> targets() {
+  static Stream<Arguments> targets() throws IOException {
     return Stream.of(
-        Arguments.of(FrameFuzzTarget.class, FrameFuzzTarget.seeds()),
-        Arguments.of(UploadFuzzTarget.class, UploadFuzzTarget.seeds()),
-        Arguments.of(SessionFuzzTarget.class, SessionFuzzTarget.seeds()),
-        Arguments.of(FuzzTargets.Signature.class, FuzzTargets.Signature.seeds()),
-        Arguments.of(FuzzTargets.Chunks.class, FuzzTargets.Chunks.seeds()),
-        Arguments.of(FuzzTargets.Xml.class, FuzzTargets.Xml.seeds()),
-        Arguments.of(FuzzTargets.Policy.class, FuzzTargets.Policy.seeds()));
+            Arguments.of(FrameFuzzTarget.class, FrameFuzzTarget.seeds()),
+            Arguments.of(UploadFuzzTarget.class, UploadFuzzTarget.seeds()),
+            Arguments.of(SessionFuzzTarget.class, SessionFuzzTarget.seeds()),
+            Arguments.of(FuzzTargets.Signature.class, FuzzTargets.Signature.seeds()),
+            Arguments.of(FuzzTargets.Chunks.class, FuzzTargets.Chunks.seeds()),
+            Arguments.of(FuzzTargets.Xml.class, FuzzTargets.Xml.seeds()),
+            Arguments.of(FuzzTargets.Policy.class, FuzzTargets.Policy.seeds()),
+            Arguments.of(FuzzTargets.Form.class, FuzzTargets.Form.seeds()),
+            Arguments.of(FuzzTargets.Target.class, FuzzTargets.Target.seeds()),
+            Arguments.of(JsonFuzzTarget.class, JsonFuzzTarget.seeds()),
+            Arguments.of(ProtobufFuzzTarget.class, ProtobufFuzzTarget.seeds()))
+        .filter(target -> TARGETS.matcher(String.valueOf(target.get()[0])).find());
   }
 
   @ParameterizedTest(name = "{0}")
@@ -67,7 +81,7 @@ final class FuzzIT {
             "--instrumentation_includes=" + tested + "**",
             "--custom_hook_includes=" + tested + "**",
             "-seed=" + SEED,
-            "-runs=" + RUNS,
+            SECONDS == 0 ? "-runs=" + RUNS : "-max_total_time=" + SECONDS,
             "-max_len=2048",
             // -Xmx is the limit. libFuzzer would check the peak RSS, which Linux passes on from
             // this process to its children.
@@ -75,9 +89,10 @@ final class FuzzIT {
             corpus.toString());
 
     String output =
-        ChildProcess.run(jazzer.directory(directory.toFile()), directory.resolve("output"));
+        ChildProcess.run(
+            jazzer.directory(directory.toFile()), directory.resolve("output"), 5 + SECONDS / 60);
 
-    assertThat(output).contains("Instrumented " + tested, "Done " + RUNS + " runs");
+    assertThat(output).contains("Instrumented " + tested).containsPattern("Done \\d+ runs");
   }
 
   private static String classPath() {

@@ -11,6 +11,8 @@ import dev.trivet.api.s3.auth.S3Authenticator;
 import dev.trivet.api.s3.auth.SdkSigning;
 import dev.trivet.api.s3.auth.SdkSigning.Mode;
 import dev.trivet.api.s3.auth.SdkSigning.Sent;
+import dev.trivet.api.s3.http.FormReader;
+import dev.trivet.api.s3.http.RequestTarget;
 import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.BucketPolicy;
 import dev.trivet.api.s3.policy.MalformedPolicyException;
@@ -179,6 +181,55 @@ public final class FuzzTargets {
       var _ = policy.evaluate("", request.with("aws:SourceIp", "192.0.2.1"));
       if (policy.evaluate("", request) == BucketPolicy.Decision.ALLOW && !policy.isPublic()) {
         throw new AssertionError("a private policy allowed an anonymous request");
+      }
+    }
+  }
+
+  /** The input is the body of a browser's upload. */
+  public static final class Form {
+    private Form() {}
+
+    static List<byte[]> seeds() {
+      String part = "--b\r\nContent-Disposition: form-data; name=%s\r\n\r\n%s\r\n";
+      return List.of(
+          (part.formatted("key", "k") + part.formatted("file; filename=\"a/b\"", "text") + "--b--")
+              .getBytes(UTF_8));
+    }
+
+    /** The file is a piece of the body, and holds no delimiter. */
+    public static void fuzzerTestOneInput(byte[] input) throws IOException {
+      try {
+        FormReader form =
+            FormReader.open("multipart/form-data; boundary=b", new ByteArrayInputStream(input));
+        String file = new String(form.file().readAllBytes(), ISO_8859_1);
+        if (file.contains("\r\n--b") || !new String(input, ISO_8859_1).contains(file)) {
+          throw new AssertionError("the file is not one part of the form");
+        }
+      } catch (dev.trivet.api.s3.errors.S3Exception _) {
+        // Rejected properly.
+      }
+    }
+  }
+
+  /** The input is the target of a request line. */
+  public static final class Target {
+    private Target() {}
+
+    static List<byte[]> seeds() {
+      return List.of(
+          "http://host/bucket/a%20b/%E2%82%AC?versionId=1&tagging&x=a+b".getBytes(UTF_8));
+    }
+
+    /** A bucket's name never reaches into the key. */
+    public static void fuzzerTestOneInput(byte[] input) {
+      try {
+        if (RequestTarget.parse(new String(input, ISO_8859_1), null, List.of())
+            .bucket()
+            .contains("/")) {
+          throw new AssertionError("a bucket's name has a slash");
+        }
+      } catch (dev.trivet.api.s3.errors.S3Exception _) {
+        // Rejected properly.
       }
     }
   }

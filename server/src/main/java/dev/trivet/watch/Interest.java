@@ -18,4 +18,9 @@ public interface Interest {
   default Set<ByteString> keys() {
     return Set.of();
   }
+
+  /** The bytes of keys that it keeps. */
+  default int keyBytes() {
+    return 0;
+  }
 }

@@ -196,4 +196,8 @@ public final class Watch {
       delivery.unlock();
     }
   }
+
+  int keyBytes() {
+    return interest.keyBytes();
+  }
 }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -34,6 +35,9 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   /** Watches beyond this number are rejected. */
   public static final int MAX_WATCHES = 100_000;
 
+  /** Watches whose keys would take more together are rejected too. */
+  static final int MAX_KEY_BYTES = 32 << 20;
+
   /** The first revision that can have events: a fresh store is at 1. */
   private static final long FIRST_REVISION = 2;
 
@@ -56,6 +60,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   private final ConcurrentLinkedQueue<Watch> leaving = new ConcurrentLinkedQueue<>();
   private final MountSignals mountSignals = new MountSignals();
   private final AtomicInteger count = new AtomicInteger();
+  private final AtomicLong keyBytes = new AtomicLong();
   private final AtomicBoolean isAwake = new AtomicBoolean();
   private final Thread dispatcher = Thread.ofPlatform().name("watch").unstarted(this::run);
   private volatile boolean isClosed;
@@ -112,7 +117,8 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
    *
    * @param startRevision the first revision that is wanted, may be a future one; 0 for the one
    *     after the current
-   * @throws TrivetException TOO_MANY_REQUESTS above {@link #MAX_WATCHES}; RESTORING
+   * @throws TrivetException TOO_MANY_REQUESTS above {@link #MAX_WATCHES} or {@link #MAX_KEY_BYTES};
+   *     RESTORING
    */
   public Watch watch(Interest interest, long startRevision, WatchSink sink) {
     if (startRevision < 0) {
@@ -123,7 +129,9 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     if (current == 0) {
       throw ErrorCode.RESTORING.exception();
     }
-    if (count.incrementAndGet() > MAX_WATCHES) {
+    long allKeyBytes = keyBytes.addAndGet(interest.keyBytes());
+    if (count.incrementAndGet() > MAX_WATCHES || allKeyBytes > MAX_KEY_BYTES) {
+      keyBytes.addAndGet(-interest.keyBytes());
       count.decrementAndGet();
       throw ErrorCode.TOO_MANY_REQUESTS.exception();
     }
@@ -274,6 +282,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
     boolean isAny = false;
     for (Watch watch = leaving.poll(); watch != null; watch = leaving.poll()) {
       synced.remove(watch);
+      keyBytes.addAndGet(-watch.keyBytes());
       count.decrementAndGet();
       isAny = true;
     }

@@ -79,7 +79,7 @@ public final class SessionFrames {
     return index < 0 ? -1 : FIRST_CALL + index;
   }
 
-  /** The parser of a method's requests or responses. */
+  /** The parser of a method's responses. */
   @SuppressWarnings("unchecked") // A message's parser returns the same type.
   public static <T> Parser<T> parserOf(MethodDescriptor.Marshaller<T> marshaller) {
     T prototype = ((MethodDescriptor.PrototypeMarshaller<T>) marshaller).getMessagePrototype();

@@ -7,6 +7,9 @@
  * streams with backpressure. {@code LeaderWait} waits out an election for clients that do not
  * retry, and {@code LeaderNaming} adds the leader's address to every response.
  *
+ * <p>{@code RequestMemory} is the budget for parsed requests, and {@code ProtobufOverhead} measures
+ * one before it is built.
+ *
  * <p>Independent of any protocol's messages.
  */
 @NullMarked

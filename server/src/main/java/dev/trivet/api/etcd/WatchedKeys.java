@@ -44,6 +44,11 @@ record WatchedKeys(ByteString from, ByteString end, boolean wantsPuts, boolean w
     return end.isEmpty() ? Set.of(from) : Set.of();
   }
 
+  @Override
+  public int keyBytes() {
+    return from.size() + end.size();
+  }
+
   private boolean contains(ByteString key) {
     if (end.isEmpty()) {
       return key.equals(from);

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.trivet.api.edge.RequestMemory;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.http.HttpListener;
 import dev.trivet.api.port.http.HttpResponseStream;
@@ -41,6 +42,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   private final Executor inbound;
   private final Executor outbound;
   private final Context.CancellableContext context;
+  private final RequestMemory.Share memory = RequestMemory.PROCESS.newShare();
   private final AtomicBoolean isOver = new AtomicBoolean();
   private final AtomicLong unsentBytes = new AtomicLong();
   private volatile boolean isCancelled;
@@ -82,12 +84,13 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
 
   /** Starts the call. The body is complete unless the method takes a stream. */
   void begin(Metadata headers, ByteString body) {
+    Runnable addBody = admit(body);
     inbound(
         () -> {
           listener = method.getServerCallHandler().startCall(this, headers);
           if (getMethodDescriptor().getType().clientSendsOneMessage() && !isOver.get()) {
-            requests.add(body);
-            listener.onMessage(Objects.requireNonNull(requests.next()));
+            addBody.run();
+            listener.onMessage(Objects.requireNonNull(nextRequest()));
             listener.onHalfClose();
           }
         });
@@ -95,12 +98,29 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     context.addListener(this::onContextOver, MoreExecutors.directExecutor());
   }
 
+  /** Charges bytes before they wait for a thread. Returns the step that adds or rejects them. */
+  private Runnable admit(ByteString piece) {
+    if (memory.tryAdd(piece.size())) {
+      return () -> requests.add(piece);
+    }
+    return () -> {
+      throw RequestMemory.exhausted();
+    };
+  }
+
+  private @Nullable Q nextRequest() {
+    Q request = requests.next();
+    memory.resize(requests.heldBytes());
+    return request;
+  }
+
   @Override
   public void onPiece(ByteString piece) {
+    Runnable addPiece = admit(piece);
     inbound(
         () -> {
           isReading = false;
-          requests.add(piece);
+          addPiece.run();
           hear();
         });
   }
@@ -128,7 +148,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
 
   private void hear() {
     while (wanted > 0 && !isOver.get()) {
-      Q request = requests.next();
+      Q request = nextRequest();
       if (request != null) {
         wanted--;
         listener.onMessage(request);
@@ -191,8 +211,9 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     }
   }
 
-  /** Handles the call's deadline. Other causes of cancellation are handled elsewhere. */
+  /** Runs at every end of the call, and handles its deadline. */
   private void onContextOver(Context over) {
+    inbound.execute(memory::close);
     if (over.cancellationCause() instanceof TimeoutException && isOver.compareAndSet(false, true)) {
       isCancelled = true;
       Status status = Statuses.of(TimeLimits.passed()).getStatus();

@@ -2,16 +2,37 @@ package dev.trivet.api.gateway;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.trivet.api.edge.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
 /** Decoders of JSON bodies. */
 final class JsonRequests {
+  /** The parser holds up to six copies of a text at once, and two of its tree. */
+  private static final int PARSER_BYTES_PER_BYTE = 6;
+
+  private static final int PARSER_BYTES_PER_VALUE = 350;
+  private static final int MESSAGE_BYTES_PER_VALUE = 64;
+
   private JsonRequests() {}
+
+  /** A request, and the heap that it takes. */
+  private record Parsed(Message request, long bytes) {
+    static Parsed of(ByteString json, Message prototype) {
+      long values = JsonCount.values(json);
+      long size = json.size();
+      return new Parsed(
+          RequestMemory.PROCESS.parse(
+              size * PARSER_BYTES_PER_BYTE + values * PARSER_BYTES_PER_VALUE,
+              () -> JsonText.parse(json.toStringUtf8(), prototype)),
+          size + values * MESSAGE_BYTES_PER_VALUE);
+    }
+  }
 
   /** A body that is one request. */
   static final class Single implements RequestDecoder<Message> {
     private final Message prototype;
     private ByteString body = ByteString.EMPTY;
+    private long requestBytes;
 
     Single(Message prototype) {
       this.prototype = prototype;
@@ -24,9 +45,16 @@ final class JsonRequests {
 
     @Override
     public Message next() {
-      String text = body.toStringUtf8();
+      ByteString json = body;
       body = ByteString.EMPTY;
-      return JsonText.parse(text, prototype);
+      Parsed parsed = Parsed.of(json, prototype);
+      requestBytes = parsed.bytes();
+      return parsed.request();
+    }
+
+    @Override
+    public long heldBytes() {
+      return requestBytes;
     }
   }
 
@@ -34,6 +62,7 @@ final class JsonRequests {
   static final class Sequence implements RequestDecoder<Message> {
     private final Message prototype;
     private final JsonValues values = new JsonValues();
+    private long requestBytes;
 
     Sequence(Message prototype) {
       this.prototype = prototype;
@@ -46,8 +75,15 @@ final class JsonRequests {
 
     @Override
     public @Nullable Message next() {
-      String value = values.next();
-      return value == null ? null : JsonText.parse(value, prototype);
+      ByteString value = values.next();
+      Parsed parsed = value == null ? null : Parsed.of(value, prototype);
+      requestBytes = parsed == null ? 0 : parsed.bytes();
+      return parsed == null ? null : parsed.request();
+    }
+
+    @Override
+    public long heldBytes() {
+      return values.heldBytes() + requestBytes;
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.trivet.api.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Ascii;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -29,6 +30,7 @@ final class JsonText {
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
   private static final JsonFormat.Parser PARSER = JsonFormat.parser();
+  private static final int MAX_REASON_CHARS = 500;
 
   private JsonText() {}
 
@@ -67,10 +69,12 @@ final class JsonText {
    */
   private static Message mergeKnown(String text, Message form) {
     try {
-      JsonElement known = known(JsonParser.parseString(text), form.getDescriptorForType());
-      return merge(known.toString(), form);
+      String known = known(JsonParser.parseString(text), form.getDescriptorForType()).toString();
+      return merge(known, form);
     } catch (JsonParseException | InvalidProtocolBufferException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("invalid JSON request: " + e.getMessage(), e);
+      // The parser quotes the value, which may be the whole request.
+      String reason = Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_CHARS, "...");
+      throw ErrorCode.INVALID_ARGUMENT.exception("invalid JSON request: " + reason);
     }
   }
 

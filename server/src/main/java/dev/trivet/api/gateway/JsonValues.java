@@ -1,6 +1,7 @@
 package dev.trivet.api.gateway;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.api.port.ClientPort;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -16,6 +17,9 @@ final class JsonValues {
   /** How many of {@code bytes} have been scanned. */
   private int scanned;
 
+  /** The bytes before {@code bytes}, which share its memory. */
+  private int consumed;
+
   private int depth;
   private boolean isInString;
   private boolean isEscaped;
@@ -29,26 +33,39 @@ final class JsonValues {
    *
    * @throws TrivetException INVALID_ARGUMENT for a value that is not an object or is too large
    */
-  @Nullable String next() {
+  @Nullable ByteString next() {
     while (scanned < bytes.size()) {
       byte next = bytes.byteAt(scanned);
       scanned++;
       if (depth == 0 && isBlank(next)) {
-        bytes = bytes.substring(scanned);
-        scanned = 0;
+        consume();
       } else if (depth == 0 && next != '{') {
         throw malformed("a JSON object should begin where a byte " + (next & 0xff) + " is");
       } else if (isEnd(next)) {
-        String value = bytes.substring(0, scanned).toStringUtf8();
-        bytes = bytes.substring(scanned);
-        scanned = 0;
+        ByteString value = bytes.substring(0, scanned);
+        consume();
         return value;
       }
     }
     if (bytes.size() > ClientPort.MAX_BODY_BYTES) {
       throw malformed("one request has at most " + ClientPort.MAX_BODY_BYTES + " bytes");
     }
+    if (consumed > 0) {
+      bytes = UnsafeByteOperations.unsafeWrap(bytes.toByteArray());
+      consumed = 0;
+    }
     return null;
+  }
+
+  private void consume() {
+    bytes = bytes.substring(scanned);
+    consumed = bytes.isEmpty() ? 0 : consumed + scanned;
+    scanned = 0;
+  }
+
+  /** The heap that the rest of the body takes. */
+  int heldBytes() {
+    return consumed + bytes.size();
   }
 
   /**

@@ -14,6 +14,11 @@ public interface RequestDecoder<Q extends Message> {
   /** The next complete request, or null if more of the body is needed. */
   @Nullable Q next();
 
+  /** The heap that the undecoded bytes and the request of the last {@link #next} take. */
+  default long heldBytes() {
+    return 0;
+  }
+
   /** Called at the end of a streamed body. */
   default void requireNothingLeft() {}
 }

@@ -256,7 +256,11 @@ public final class ClientPort implements AutoCloseable {
     builder.intercept(new UnreadableRequests());
     // gRPC calls the interceptor that was added last first.
     served.interceptors().reversed().forEach(builder::intercept);
-    builder.addTransportFilter(answers).intercept(answers).intercept(new Bundle.Giver());
+    builder
+        .addTransportFilter(answers)
+        .intercept(answers)
+        .intercept(new UnreadableRequests.Shares())
+        .intercept(new Bundle.Giver());
     if (otherwise != null) {
       builder.fallbackHandlerRegistry(otherwise);
     }

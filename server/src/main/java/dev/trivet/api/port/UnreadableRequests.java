@@ -1,9 +1,16 @@
 package dev.trivet.api.port;
 
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
+import dev.trivet.api.edge.ProtobufOverhead;
+import dev.trivet.api.edge.RequestMemory;
 import dev.trivet.api.edge.Statuses;
+import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -14,26 +21,22 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns a specific error for a request that cannot be parsed. gRPC would report an application
- * failure, because it parses requests where no interceptor sees the exception.
+ * Parses gRPC requests within the {@link RequestMemory}, and returns a specific error for one that
+ * is rejected. gRPC would report an application failure, because it parses requests where no
+ * interceptor sees the exception.
  *
  * <p>Parsing therefore does not fail here. It returns a placeholder message and leaves the error
- * for the interceptor, which runs next on the same thread.
+ * for this interceptor, which is the last to run on the same thread. {@link Shares} is the first.
  */
 final class UnreadableRequests implements ServerInterceptor {
-  private static final ThreadLocal<@Nullable StatusRuntimeException> FAILURE = new ThreadLocal<>();
-
-  /**
-   * The maximum nesting depth of a request. Peer messages, log entries and stored responses wrap it
-   * in a few more levels, and many parsers have a limit of 100.
-   */
-  private static final int MAX_DEPTH = 80;
+  private static final ThreadLocal<@Nullable TrivetException> FAILURE = new ThreadLocal<>();
+  private static final ThreadLocal<RequestMemory.@Nullable Share> SHARE = new ThreadLocal<>();
 
   /** Wraps a service so that its requests are parsed in this way. */
   static ServerServiceDefinition readable(ServerServiceDefinition service) {
@@ -53,29 +56,23 @@ final class UnreadableRequests implements ServerInterceptor {
   private static <Q, A> ServerMethodDefinition<Q, A> readable(ServerMethodDefinition<Q, A> method) {
     MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
     return descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> marshaller
+            && marshaller.getMessagePrototype() instanceof Message prototype
         ? ServerMethodDefinition.create(
-            descriptor.toBuilder(Reading.of(marshaller), descriptor.getResponseMarshaller())
+            descriptor.toBuilder(
+                    new Reading<>(
+                        marshaller, prototype, descriptor.getType().clientSendsOneMessage()),
+                    descriptor.getResponseMarshaller())
                 .build(),
             method.getServerCallHandler())
         : method;
   }
 
-  private static final class Reading<Q> implements PrototypeMarshaller<Q> {
-    private final PrototypeMarshaller<Q> marshaller;
-
-    private Reading(PrototypeMarshaller<Q> marshaller) {
-      this.marshaller = marshaller;
-    }
-
-    /** Wraps a marshaller, and limits the nesting depth. */
-    @SuppressWarnings("unchecked") // A marshaller is for messages of its prototype's type.
-    private static <Q> Reading<Q> of(PrototypeMarshaller<Q> marshaller) {
-      return marshaller.getMessagePrototype() instanceof Message prototype
-              && ProtoUtils.marshallerWithRecursionLimit(prototype, MAX_DEPTH)
-                  instanceof PrototypeMarshaller<?> bounded
-          ? new Reading<>((PrototypeMarshaller<Q>) bounded)
-          : new Reading<>(marshaller);
-    }
+  /**
+   * @param isSingle whether the call keeps its only request. The services of streams limit the
+   *     bytes that they keep
+   */
+  private record Reading<Q>(PrototypeMarshaller<Q> marshaller, Message prototype, boolean isSingle)
+      implements PrototypeMarshaller<Q> {
 
     @Override
     public InputStream stream(Q request) {
@@ -83,17 +80,48 @@ final class UnreadableRequests implements ServerInterceptor {
     }
 
     @Override
-    public Q parse(InputStream bytes) {
+    @SuppressWarnings("unchecked") // A marshaller is for messages of its prototype's type.
+    public Q parse(InputStream stream) {
+      RequestMemory.Share share = RequestMemory.PROCESS.newShare();
+      SHARE.set(share);
       try {
-        return marshaller.parse(bytes);
-      } catch (StatusRuntimeException e) {
-        Q none = marshaller.getMessagePrototype();
-        if (none == null) {
-          throw e;
-        }
+        return (Q) parse(stream, share);
+      } catch (TrivetException e) {
         FAILURE.set(e);
-        return none;
+      } catch (IOException e) {
+        FAILURE.set(ProtobufOverhead.unreadable(e));
+      } catch (StatusRuntimeException e) {
+        FAILURE.set(
+            ErrorCode.REQUEST_TOO_LARGE.exception("the decompressed request is too large", e));
       }
+      share.close();
+      return (Q) prototype;
+    }
+
+    private Message parse(InputStream stream, RequestMemory.Share share) throws IOException {
+      byte[] bytes;
+      if (stream instanceof KnownLength) {
+        share.resize(stream.available());
+        bytes = new byte[stream.available()];
+        ByteStreams.readFully(stream, bytes);
+      } else {
+        share.resize(InboundLimits.MAX_BODY_BYTES);
+        bytes = stream.readAllBytes();
+      }
+      int overhead =
+          ProtobufOverhead.of(
+              prototype.getDescriptorForType(),
+              bytes.length,
+              () -> CodedInputStream.newInstance(bytes));
+      share.resize((long) bytes.length + overhead);
+      CodedInputStream in = CodedInputStream.newInstance(bytes);
+      in.setRecursionLimit(ProtobufOverhead.MAX_DEPTH);
+      Message request = prototype.getParserForType().parseFrom(in);
+      in.checkLastTagWas(0);
+      if (!isSingle) {
+        share.resize(overhead);
+      }
+      return request;
     }
 
     @Override
@@ -115,19 +143,13 @@ final class UnreadableRequests implements ServerInterceptor {
 
       @Override
       public void onMessage(Q message) {
-        StatusRuntimeException unreadable = FAILURE.get();
+        TrivetException unreadable = FAILURE.get();
         if (unreadable == null) {
           super.onMessage(message);
           return;
         }
-        FAILURE.remove();
         isRefused = true;
-        Throwable cause = unreadable.getCause();
-        Statuses.close(
-            call,
-            ErrorCode.UNREADABLE_REQUEST.exception(
-                ErrorCode.UNREADABLE_REQUEST.text()
-                    + (cause == null ? "" : ": " + cause.getMessage())));
+        Statuses.close(call, unreadable);
       }
 
       @Override
@@ -147,5 +169,49 @@ final class UnreadableRequests implements ServerInterceptor {
         }
       }
     };
+  }
+
+  /**
+   * Releases a request's share when a stream's service has handled it, or at the end of any other
+   * call. It must come before every interceptor that may reject a call, to see all messages.
+   */
+  static final class Shares implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      boolean isSingle = call.getMethodDescriptor().getType().clientSendsOneMessage();
+      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+        private RequestMemory.@Nullable Share kept;
+
+        @Override
+        public void onMessage(Q message) {
+          RequestMemory.Share share = SHARE.get();
+          SHARE.remove();
+          if (isSingle && kept == null) {
+            kept = share;
+            share = null;
+          }
+          try (RequestMemory.Share _ = share) {
+            super.onMessage(message);
+          } finally {
+            FAILURE.remove();
+          }
+        }
+
+        @Override
+        public void onComplete() {
+          try (RequestMemory.Share _ = kept) {
+            super.onComplete();
+          }
+        }
+
+        @Override
+        public void onCancel() {
+          try (RequestMemory.Share _ = kept) {
+            super.onCancel();
+          }
+        }
+      };
+    }
   }
 }

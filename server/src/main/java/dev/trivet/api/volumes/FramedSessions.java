@@ -3,7 +3,6 @@ package dev.trivet.api.volumes;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.base.CaseFormat;
-import com.google.protobuf.Parser;
 import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.frames.ConnectionHandler;
 import dev.trivet.api.frames.FrameCall;
@@ -22,6 +21,7 @@ import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,8 +45,7 @@ public final class FramedSessions {
   private static final int MAX_BYTES = 32 << 20;
 
   /** A method of a service. It must not block, and responds on any thread. */
-  record Method<Q, A>(
-      Parser<Q> parser, BiConsumer<Q, StreamObserver<A>> call, FrameMetrics metrics) {}
+  record Method<Q, A>(Q prototype, BiConsumer<Q, StreamObserver<A>> call, FrameMetrics metrics) {}
 
   final MountFeeds feeds;
   final RequestTargets targets;
@@ -85,7 +84,10 @@ public final class FramedSessions {
     methods.put(
         SessionFrames.typeOf(method),
         new Method<>(
-            SessionFrames.parserOf(method.getRequestMarshaller()), call, metrics.frames(name)));
+            requireNonNull(
+                ((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype()),
+            call,
+            metrics.frames(name)));
   }
 
   /** For a method that may block. */

@@ -1,10 +1,9 @@
 package dev.trivet.api.volumes;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.frames.FrameCall;
 import dev.trivet.api.frames.FrameHandler;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.journal.HolderService;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.log.SessionRecord;
@@ -23,7 +22,10 @@ public final class JournalAppends implements FrameHandler {
 
   @Override
   public ByteBuffer handle(FrameCall call) {
-    JournalAppend request = parse(call.payload());
+    JournalAppend request =
+        FramedRequest.parse(
+                JournalAppend.getDefaultInstance(), UnsafeByteOperations.unsafeWrap(call.payload()))
+            .message();
     holder.append(request, () -> authorize(call.caller(), request.getSessionId()));
     return ByteBuffer.allocate(0);
   }
@@ -37,13 +39,5 @@ public final class JournalAppends implements FrameHandler {
               caller.storage(rows).requireWrite(session);
               return session;
             });
-  }
-
-  private static JournalAppend parse(ByteBuffer payload) {
-    try {
-      return JournalAppend.parseFrom(payload);
-    } catch (InvalidProtocolBufferException e) {
-      throw ErrorCode.UNREADABLE_REQUEST.exception("the journal frame cannot be parsed", e);
-    }
   }
 }

@@ -3,9 +3,7 @@ package dev.trivet.api.volumes;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
 import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.metrics.FrameMetrics;
@@ -142,11 +140,12 @@ final class ServedSession implements AutoCloseable {
       switch (message.type()) {
         case SessionFrames.ACKNOWLEDGE -> {
           if (subscription != null) {
-            subscription.acknowledge(message.number(), parse(PartlySeen.parser(), message));
+            subscription.acknowledge(
+                message.number(), parse(PartlySeen.getDefaultInstance(), message));
           }
         }
         case SessionFrames.SUBSCRIBE -> {
-          FollowChangesRequest request = parse(FollowChangesRequest.parser(), message);
+          FollowChangesRequest request = parse(FollowChangesRequest.getDefaultInstance(), message);
           unsubscribe();
           subscriptionNumber = message.number();
           subscription = new FeedSubscription(node.feeds, request, stream::wakeUp);
@@ -158,12 +157,8 @@ final class ServedSession implements AutoCloseable {
     }
   }
 
-  private static <Q> Q parse(Parser<Q> parser, MessageReader.Message message) {
-    try {
-      return parser.parseFrom(message.body());
-    } catch (InvalidProtocolBufferException e) {
-      throw ErrorCode.UNREADABLE_REQUEST.exception("the request cannot be parsed", e);
-    }
+  private static <Q> Q parse(Q prototype, MessageReader.Message message) {
+    return FramedRequest.parse(prototype, message.body()).message();
   }
 
   private void start(MessageReader.Message message) {
@@ -175,13 +170,16 @@ final class ServedSession implements AutoCloseable {
   }
 
   private <Q, A> void start(FramedSessions.Method<Q, A> method, MessageReader.Message message) {
-    Q request = parse(method.parser(), message);
+    FramedRequest<Q> parsed = FramedRequest.parse(method.prototype(), message.body());
+    Q request = parsed.message();
+    int heldBytes = CALL_BYTES + message.body().size() + parsed.overheadBytes();
     String volume = node.targets.volumeOf(requireNonNull(request));
-    if (calls == MAX_CALLS || !node.memory.tryAcquire(CALL_BYTES + message.body().size())) {
+    if (calls == MAX_CALLS || !node.memory.tryAcquire(heldBytes)) {
       throw noMemory();
     }
     calls++;
-    Call<A> call = new Call<>(message.number(), method.metrics(), volume, message.body().size());
+    Call<A> call =
+        new Call<>(message.number(), method.metrics(), volume, message.body().size(), heldBytes);
     try {
       method.call().accept(request, call);
     } catch (RuntimeException e) {
@@ -269,6 +267,7 @@ final class ServedSession implements AutoCloseable {
     private final FrameMetrics metrics;
     private final String volume;
     private final int requestBytes;
+    private final int heldBytes;
     private final long beganNanos = System.nanoTime();
 
     // Written before the call is queued.
@@ -276,11 +275,12 @@ final class ServedSession implements AutoCloseable {
     private @Nullable Throwable failure;
     private int responseBytes;
 
-    Call(long number, FrameMetrics metrics, String volume, int requestBytes) {
+    Call(long number, FrameMetrics metrics, String volume, int requestBytes, int heldBytes) {
       this.number = number;
       this.metrics = metrics;
       this.volume = volume;
       this.requestBytes = requestBytes;
+      this.heldBytes = heldBytes;
     }
 
     /** A response that is dropped for lack of memory is repeated for the mount's retry. */
@@ -335,7 +335,7 @@ final class ServedSession implements AutoCloseable {
     }
 
     void release() {
-      node.memory.release(CALL_BYTES + requestBytes + responseBytes);
+      node.memory.release(heldBytes + responseBytes);
     }
   }
 }

@@ -34,6 +34,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -73,6 +74,14 @@ final class BadInputTest {
   void aMalformedMessageIsRejected() {
     assertThatThrownBy(() -> raw(new byte[] {0x0a, 0x7f, 1, 2, 3}))
         .hasMessageStartingWith("INTERNAL: the request is not a valid message for this method: ");
+  }
+
+  @Test
+  void aMessageOfTooManyFieldsIsRejectedBeforeItIsBuilt() {
+    byte[] unknownFields = "x\1".repeat(100_000).getBytes(StandardCharsets.US_ASCII);
+
+    assertThatThrownBy(() -> raw(unknownFields))
+        .hasMessage("INVALID_ARGUMENT: etcdserver: request is too large");
   }
 
   @Test

@@ -15,15 +15,23 @@ import io.netty.util.AsciiString;
 import java.util.Set;
 
 /**
- * Charges the incomplete requests of one gRPC connection to the {@link InboundLimits budget}, and
+ * Charges the unparsed requests of one gRPC connection to the {@link InboundLimits budget}, and
  * resets a stream that exceeds it; the client sees RESOURCE_EXHAUSTED. HTTP/2 flow control does not
  * bound them, because gRPC returns the window while it assembles a message.
+ *
+ * <p>A complete request stays in direct memory until a thread has parsed it, which cannot be seen
+ * here. So a large one is charged until its stream goes on or closes.
  *
  * <p>Confined to the connection's event loop.
  */
 final class GrpcInboundBytes extends Http2FrameListenerDecorator {
   /** Each gRPC message starts with a flag byte and a four-byte length. */
   private static final int PREFIX_BYTES = 5;
+
+  private static final int SMALL_REQUEST_BYTES = 16 << 10;
+
+  /** Above the size of an upload's messages, so that a paused upload is not charged. */
+  private static final int SMALL_STREAMED_BYTES = 512 << 10;
 
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey key;
@@ -90,7 +98,7 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null
         && stream.getProperty(key) instanceof Requests requests
-        && !requests.share.resize(isEnd ? 0 : requests.heldAfter(data))) {
+        && !requests.share.resize(requests.heldAfter(data, isEnd))) {
       throw Http2Exception.streamError(
           streamId, Http2Error.ENHANCE_YOUR_CALM, "too many large requests at once");
     }
@@ -114,14 +122,15 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
     }
 
     /** Does not consume the data. */
-    long heldAfter(ByteBuf data) {
+    long heldAfter(ByteBuf data, boolean isEnd) {
       if (isSingle) {
         held += data.readableBytes();
-        return held;
+        return isEnd && held <= SMALL_REQUEST_BYTES ? 0 : held;
       }
       int at = data.readerIndex();
       while (at < data.writerIndex()) {
         if (prefixRead < PREFIX_BYTES) {
+          held = 0;
           missing = prefixRead == 0 ? 0 : (missing << Byte.SIZE) | data.getUnsignedByte(at);
           prefixRead++;
           at++;
@@ -133,7 +142,7 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
         }
         if (prefixRead == PREFIX_BYTES && missing == 0) {
           prefixRead = 0;
-          held = 0;
+          held = held <= SMALL_STREAMED_BYTES ? 0 : held;
         }
       }
       return held;

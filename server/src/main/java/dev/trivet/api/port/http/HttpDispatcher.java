@@ -3,6 +3,7 @@ package dev.trivet.api.port.http;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.edge.RequestMemory;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.errors.TrivetException;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -62,9 +63,20 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       exchange.listen(streaming.begin(call, exchange));
       return;
     }
+    RequestMemory.Share memory = RequestMemory.PROCESS.newShare();
+    if (!memory.tryAdd(body.size())) {
+      exchange.whole(HttpReply.text(429, RequestMemory.exhausted().getMessage() + "\n"));
+      return;
+    }
     try {
-      calls.execute(() -> exchange.whole(answer(call)));
+      calls.execute(
+          () -> {
+            try (memory) {
+              exchange.whole(answer(call));
+            }
+          });
     } catch (RejectedExecutionException e) {
+      memory.close();
       LOG.debug(
           getMarker("HttpConnection.the-port-closes-connection-closed-before"),
           "the port is closing; dropping the request for {}",

@@ -15,10 +15,11 @@ public final class InboundLimits {
   public static final int MAX_BODY_BYTES = 4 << 20;
 
   /**
-   * Shared by all client ports. The bytes are half of a node's direct memory. The resets leave room
-   * for 10,000 watches that are cancelled at once.
+   * Shared by all client ports. The bytes are a quarter of a node's direct memory, because the
+   * buffers that hold them can be twice as large. The resets leave room for 10,000 watches that are
+   * cancelled at once.
    */
-  public static final InboundLimits PROCESS = new InboundLimits(96 << 20, 16_384, 20_000);
+  public static final InboundLimits PROCESS = new InboundLimits(48 << 20, 16_384, 20_000);
 
   public static final int RESET_WINDOW_SECONDS = 10;
 

@@ -2,6 +2,7 @@ package dev.trivet.api.s3.xml;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.api.edge.RequestMemory;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.errors.S3Exception;
 import java.io.StringReader;
@@ -28,11 +29,19 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
   private static final int MAX_ELEMENTS = 50_000;
   private static final int MAX_DEPTH = 16;
 
+  /** The parser keeps each distinct name, also those of attributes. */
+  private static final int PARSER_BYTES_PER_BYTE = 16;
+
   /** Parses a document whose root element must have one of the given names. */
   public static XmlElement parse(byte[] document, String... rootNames) {
     if (document.length > MAX_DOCUMENT_BYTES) {
       throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception();
     }
+    return RequestMemory.PROCESS.parse(
+        (long) document.length * PARSER_BYTES_PER_BYTE, () -> decode(document, rootNames));
+  }
+
+  private static XmlElement decode(byte[] document, String... rootNames) {
     // Decoded here, as the JDK's parser prints encoding errors to stderr.
     ByteString bytes = UnsafeByteOperations.unsafeWrap(document);
     if (!bytes.isValidUtf8()) {
