@@ -52,7 +52,7 @@ public record StatusReport(
     @Nullable Instant certificateExpiry,
     List<String> problems,
     Map<String, String> firewalls) {
-  private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(90);
 
   /** Without the state of the firewalls. */
   @Deprecated

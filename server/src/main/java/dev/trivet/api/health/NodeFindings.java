@@ -17,8 +17,8 @@ import java.util.Optional;
 
 /** The verdict's findings about the members' certificates, store quotas and clocks. */
 final class NodeFindings {
-  /** That of the alert {@code TrivetCertificateExpiring}. */
-  private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
+  /** An operator must renew a swarm's certificate, because no service has the CA's key. */
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(90);
 
   /** Tools renew a short-lived certificate when a third of its lifetime is left. */
   private static final int LAST_PART_OF_LIFETIME = 6;

@@ -22,8 +22,8 @@ final class NodeFindingsTest {
       delimiter = '|',
       textBlock =
           """
-          8760 | 337 | false |
-          8760 | 336 | false | WARNING The client certificate of n1 and n2 expires in 14 days
+          19200 | 2161 | false |
+          19200 | 2160 | false | WARNING The client certificate of n1 and n2 expires in 90 days
           24   | 8   | false |
           24   | 3   | false | WARNING The client certificate of n1 and n2 expires in 3 hours
           8760 | 72  | true  | WARNING The CA certificate of n1 and n2 expires in 3 days
