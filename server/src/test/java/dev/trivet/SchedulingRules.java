@@ -75,7 +75,6 @@ final class SchedulingRules {
           "Scrubber",
           "StandbyService",
           "StreamingAppender",
-          "SyncMark",
           "ThrottledDeleter",
           "WaitQueue",
           "WaitingConnections",

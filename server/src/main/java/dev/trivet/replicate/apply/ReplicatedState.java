@@ -196,9 +196,11 @@ public final class ReplicatedState extends BaseStateMachine {
     votes.open(storage);
     members = new MembersFile(storage, folders);
     logDirectory = new LogDirectory(storage.getStorageDir().getCurrentDir().toPath(), folders);
-    syncMark = new SyncMark(storage.getStorageDir().getCurrentDir().toPath(), this::fail);
     SnapshotDirectories.Checkpoint newest = snapshots.newest();
-    retention.onSnapshotLoaded(newest == null ? -1 : newest.position().index());
+    long snapshot = newest == null ? -1 : newest.position().index();
+    SyncMark.requireSegments(storage.getStorageDir().getCurrentDir().toPath(), snapshot);
+    syncMark = new SyncMark(storage.getStorageDir().getCurrentDir().toPath());
+    retention.onSnapshotLoaded(snapshot);
     Store store = state.store();
     if (newest == null) {
       if (!store.isWhole()) {

@@ -26,12 +26,19 @@ public final class ReplayedSegments {
   public static long lastClosed(Path dataFolder) throws IOException {
     long last = -1;
     for (Path log : RaftFiles.logs(dataFolder)) {
-      try (DirectoryStream<Path> segments = Files.newDirectoryStream(log)) {
-        for (Path segment : segments) {
-          Matcher name = CLOSED.matcher(segment.getFileName().toString());
-          if (name.matches()) {
-            last = Math.max(last, Long.parseLong(name.group(1)));
-          }
+      last = Math.max(last, lastClosedIn(log));
+    }
+    return last;
+  }
+
+  /** As {@link #lastClosed}, in one directory of segments. */
+  static long lastClosedIn(Path log) throws IOException {
+    long last = -1;
+    try (DirectoryStream<Path> segments = Files.newDirectoryStream(log)) {
+      for (Path segment : segments) {
+        Matcher name = CLOSED.matcher(segment.getFileName().toString());
+        if (name.matches()) {
+          last = Math.max(last, Long.parseLong(name.group(1)));
         }
       }
     }

@@ -1,9 +1,13 @@
 package dev.trivet.replicate.ratis;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -11,8 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  * sector is damage.
  *
  * <p>The index is written after each fsync of the log and before its entries are acknowledged, so
- * it is exact when only the process has died. It reaches the disk a moment later, because a second
- * fsync would delay every commit.
+ * it is exact when only the process has died. Its own fsync would delay every commit, so that runs
+ * concurrently with the log's next one, whose entries wait for both. After a power cut, the index
+ * therefore lacks at most the last fsync that was acknowledged.
  *
  * <p>Invariant: the index on disk is never above the log's last durable entry. It is lowered and
  * synced before Ratis truncates the log.
@@ -36,16 +42,19 @@ public final class SyncMark {
   private static final long MAGIC = 0x5452_4956_5359_4e31L;
   private static final int BYTES = 20;
   private static final long NO_ENTRY = -1;
-  private static final long SYNC_DELAY_MILLIS = 250;
 
   private final Path file;
-  private final Consumer<Throwable> onFailure;
+  private final ExecutorService syncs =
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("raft-sync-mark").factory());
+
+  /** The fsync of the last index. Confined to Ratis's log thread. */
+  private Future<?> lastSync = CompletableFuture.completedFuture(null);
 
   // Guarded by this object's monitor.
   private final List<Truncation> truncations = new ArrayList<>();
   private long index;
   private @Nullable FileChannel channel;
-  private boolean isSyncDue;
   private boolean isClosed;
 
   /** A truncation that Ratis has queued. Earlier writes may still be synced before it. */
@@ -66,14 +75,9 @@ public final class SyncMark {
     }
   }
 
-  /**
-   * Continues the mark in a directory of log segments.
-   *
-   * @param onFailure called if the file cannot be synced in the background
-   */
-  public SyncMark(Path log, Consumer<Throwable> onFailure) throws IOException {
+  /** Continues the mark in a directory of log segments. */
+  public SyncMark(Path log) throws IOException {
     this.file = log.resolve(NAME);
-    this.onFailure = onFailure;
     this.index = read(log);
   }
 
@@ -88,6 +92,26 @@ public final class SyncMark {
     return stored.equals(encode(found)) ? found : NO_ENTRY;
   }
 
+  /**
+   * Rejects a log whose last segments are missing. {@link TornTail} checks an open one that exists.
+   *
+   * @param snapshot the index of the last entry in the newest snapshot; -1 if there is none
+   * @throws dev.trivet.errors.TrivetException DATA_CORRUPT
+   */
+  public static void requireSegments(Path log, long snapshot) throws IOException {
+    try (DirectoryStream<Path> open = Files.newDirectoryStream(log, TornTail.OPEN_SEGMENT + "*")) {
+      if (open.iterator().hasNext()) {
+        return;
+      }
+    }
+    long last = Math.max(snapshot, ReplayedSegments.lastClosedIn(log));
+    long synced = read(log);
+    if (last < synced) {
+      throw ErrorCode.DATA_CORRUPT.exception(
+          "%s lacks the entries %d to %d%s".formatted(log, last + 1, synced, TornTail.REMEDY));
+    }
+  }
+
   /** Durably sets the index of a log that is not running. */
   static void set(Path log, long index) throws IOException {
     try (FileChannel opened = open(log.resolve(NAME))) {
@@ -98,7 +122,16 @@ public final class SyncMark {
   }
 
   /** The log is durable up to an entry. Called on Ratis's log thread. */
-  synchronized void synced(long last) throws IOException {
+  void synced(long last) throws IOException {
+    try {
+      var _ = Uninterruptibles.getUninterruptibly(lastSync);
+    } catch (ExecutionException e) {
+      throw new IOException("failed to sync " + file, e.getCause());
+    }
+    note(last);
+  }
+
+  private synchronized void note(long last) throws IOException {
     if (isClosed) {
       return;
     }
@@ -109,13 +142,18 @@ public final class SyncMark {
     if (channel == null) {
       channel = open(file);
     }
-    write(channel, index);
-    if (!isSyncDue) {
-      isSyncDue = true;
-      CompletableFuture.delayedExecutor(
-              SYNC_DELAY_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-          .execute(this::syncInBackground);
-    }
+    FileChannel written = channel;
+    write(written, index);
+    lastSync =
+        syncs.submit(
+            () -> {
+              try {
+                written.force(false);
+              } catch (ClosedChannelException _) {
+                // The node is stopping.
+              }
+              return null;
+            });
   }
 
   /** Ratis is about to remove the entries from an index on. The result is for Ratis. */
@@ -142,25 +180,9 @@ public final class SyncMark {
   /** Leaves the file alone from now on, except that a queued truncation still lowers the index. */
   public synchronized void close() throws IOException {
     isClosed = true;
+    syncs.shutdown();
     if (channel != null) {
       channel.close();
-    }
-  }
-
-  private void syncInBackground() {
-    FileChannel written;
-    synchronized (this) {
-      isSyncDue = false;
-      written = channel;
-    }
-    try {
-      if (written != null) {
-        written.force(false);
-      }
-    } catch (IOException e) {
-      if (written != null && written.isOpen()) {
-        onFailure.accept(e);
-      }
     }
   }
 

@@ -41,6 +41,10 @@ public final class TornTail {
   /** The file name prefix of the open segment, which is followed by its first index. */
   public static final String OPEN_SEGMENT = "log_inprogress_";
 
+  static final String REMEDY =
+      ": this node must not continue under its old identity. Empty its data directory, start it,"
+          + " and add it with 'trivet cluster add NAME'";
+
   private static final int SECTOR = 512;
   private static final int MAX_LENGTH_BYTES = 5;
   private static final int PAYLOAD_BITS = 7;
@@ -129,9 +133,7 @@ public final class TornTail {
         || hasFlippedBit(start)
         || hasFlippedLength(start)) {
       throw ErrorCode.DATA_CORRUPT.exception(
-          "%s is damaged at byte %d, in entry %d: this node must not continue under its old identity"
-                  .formatted(segment, start, index)
-              + ". Empty its data directory, start it, and add it with 'trivet cluster add NAME'");
+          "%s is damaged at byte %d, in entry %d%s".formatted(segment, start, index, REMEDY));
     }
     return new End(start, last);
   }

@@ -1,5 +1,7 @@
 package dev.trivet.replicate.server;
 
+import com.google.common.base.Throwables;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaObservers;
@@ -24,6 +26,7 @@ import dev.trivet.replicate.transport.RaftTransport;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.Folders;
 import java.io.IOException;
+import java.util.concurrent.CompletionException;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.server.RaftServer;
@@ -82,7 +85,13 @@ record StartedRaft(
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     long lastClosed = ReplayedSegments.lastClosed(config.dataDirectory());
-    server.start();
+    try {
+      server.start();
+    } catch (CompletionException e) {
+      // The state machine rejects a log on one of Ratis's threads.
+      Throwables.throwIfInstanceOf(Throwables.getRootCause(e), TrivetException.class);
+      throw e;
+    }
     RaftServer.Division division = server.getDivision(group.getGroupId());
     ReplayedSegments.release(division, lastClosed);
     replicated.entries().afterEach(UnappliedEntries.forgetting(division));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.io.Closeables;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.failing.EachFailure;
@@ -106,6 +107,56 @@ final class TornTailTest {
 
     mustRefuse(shorter);
     mustRefuse(padded(shorter));
+  }
+
+  @Test
+  void aNodeWhoseOpenSegmentIsMissingDoesNotStart() throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder.resolve("again"), Cluster.PACE)) {
+      Node node = cluster.leader();
+      var _ = Cluster.get(node.replica.propose(command(1, "acknowledged")));
+      cluster.stop(node);
+      Files.delete(openSegment(cluster.folderOf(node.self)));
+
+      assertThatThrownBy(() -> cluster.start(node.self))
+          .isInstanceOfSatisfying(
+              TrivetException.class,
+              refused -> assertThat(refused.code()).isEqualTo(ErrorCode.DATA_CORRUPT));
+    }
+  }
+
+  @Test
+  void aClosedSegmentOrASnapshotMayHaveTheLastSyncedEntry() throws IOException {
+    Path log = segment.resolveSibling(".");
+    Path closed = Files.move(segment, segment.resolveSibling("log_0-" + synced));
+    SyncMark.requireSegments(log, NOTHING_APPLIED);
+    Files.delete(closed);
+    SyncMark.requireSegments(log, synced);
+
+    assertThatThrownBy(() -> SyncMark.requireSegments(log, synced - 1))
+        .hasMessageContaining("lacks the entries");
+  }
+
+  @Test
+  void aSyncIsNotAcknowledgedUntilTheMarkOfThePreviousOneIsOnDisk() throws IOException {
+    Set<String> failed = new HashSet<>();
+
+    var _ =
+        new EachFailure(Files.createDirectory(folder.resolve("each")))
+            .of(
+                (_, failing, failure) -> {
+                  SyncMark mark = null;
+                  try {
+                    mark = new SyncMark(failing);
+                    mark.synced(1);
+                    mark.synced(2);
+                  } catch (IOException _) {
+                    failed.add(failure.toString());
+                  } finally {
+                    Closeables.close(mark == null ? null : mark::close, true);
+                  }
+                });
+
+    assertThat(failed).contains("FORCE 1 ONCE");
   }
 
   @Test
