@@ -98,14 +98,15 @@ final class DataCommandsIT {
 
   @Test
   void leadingComponentsAreStrippedFromPathsAndHardLinks() throws IOException {
-    Path archive = file(tar("./top/", "./short", "./top/d/f", "./top/twin>./top/d/f", "/x//y/g"));
+    Path archive = file(tar("./top/", "./top/d/f", "./top/twin>./top/d/f", "/x//y/g"));
 
-    CommandRun imported = run("volume import stripped --strip-components 2 " + archive);
+    var _ = run("volume import stripped --strip-components 2 " + archive);
 
     assertThat(contents("stripped")).containsExactly("d/f=./top/d/f", "g=/x//y/g", "twin>./d/f");
-    assertThat(imported.err()).contains("1 file", "'./short'");
     assertFails("volume import none --strip-components 9 " + archive, 2, "leaves nothing");
     assertFails("volume import none --strip-components -1 " + archive, 2, "negative");
+    Path mixed = file(tar("./top/kept", "./short"));
+    assertFails("volume import none --strip-components 2 " + mixed, 2, "'./short'");
     assertThat(run("volume ls -o value").out().lines()).doesNotContain("none");
   }
 

@@ -98,6 +98,18 @@ final class FileCommandsIT {
   }
 
   @Test
+  void aCopyThatLeavesOutAPipeFailsAfterCopyingTheRest() throws Exception {
+    Path tree = Files.createDirectory(local.resolve("tree"));
+    Files.writeString(tree.resolve("file"), "content");
+    assertThat(new ProcessBuilder("mkfifo", tree + "/pipe").start().waitFor()).isZero();
+
+    assertThat(fail("cp -r LOCAL/tree VOLUME:copy", ErrorCode.CHECK_FAILED)).contains("1 entry");
+
+    succeed("cp VOLUME:copy/file LOCAL/back");
+    assertThat(local.resolve("back")).hasContent("content");
+  }
+
+  @Test
   void linkTargetsKeepTheirSlashes() throws Exception {
     Path tree = Files.createDirectories(local.resolve("tree/sub")).resolveSibling("");
     List<String> targets = List.of("sub/", "sub", ".//sub/.", "/", "/tmp/", "a+b%20", "tmp");

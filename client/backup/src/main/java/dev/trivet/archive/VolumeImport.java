@@ -85,8 +85,7 @@ public final class VolumeImport {
    * Imports an archive as {@code tar --strip-components} extracts it.
    *
    * @param strippedComponents how many leading names to remove from each path, of which "." is one
-   * @param warnings also gets warnings for files that are left out because nothing remains of their
-   *     paths
+   * @throws TrivetException INVALID_ARGUMENT if nothing remains of the path of a file
    */
   public static ArchiveSummary read(
       TrivetClient client,
@@ -120,7 +119,7 @@ public final class VolumeImport {
             "volume " + volume + " is not empty: import into a new or empty volume");
       }
       hasBegun = true;
-      return new VolumeImport(session, tar, created, strippedComponents).run(first, warnings);
+      return new VolumeImport(session, tar, created, strippedComponents).run(first);
     } catch (RuntimeException e) {
       if (hasBegun && !(isNew && purge(client, volume))) {
         warnings.accept("volume " + volume + " may hold a part of the archive");
@@ -138,31 +137,18 @@ public final class VolumeImport {
     }
   }
 
-  private ArchiveSummary run(@Nullable ArchiveEntry first, Consumer<String> warnings) {
-    long skippedFiles = 0;
-    String skipped = "";
+  private ArchiveSummary run(@Nullable ArchiveEntry first) {
     for (ArchiveEntry entry = first; entry != null; entry = tar.next()) {
       if (strippedComponents == 0 || !names(entry, entry.path()).isEmpty()) {
         add(entry);
         summary.setEntries(summary.getEntries() + 1);
       } else if (entry.type() != Modes.DIRECTORY) {
-        tar.discard(entry);
-        skippedFiles++;
-        skipped = ArchiveEntry.quoted(entry.path());
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "--strip-components %d leaves nothing of the file %s; strip fewer, or remove it from the archive"
+                .formatted(strippedComponents, ArchiveEntry.quoted(entry.path())));
       }
     }
     batch.flush();
-    if (skippedFiles > 0) {
-      String option = "--strip-components " + strippedComponents;
-      if (summary.getEntries() == 0) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            option + " leaves nothing of the archive, whose paths are like " + skipped);
-      }
-      warnings.accept(
-          "%s left out %d %s %s"
-              .formatted(
-                  option, skippedFiles, skippedFiles == 1 ? "file," : "files, such as", skipped));
-    }
     return summary.build();
   }
 

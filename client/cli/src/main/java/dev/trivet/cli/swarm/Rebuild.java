@@ -36,12 +36,15 @@ final class Rebuild {
    * What to bring back.
    *
    * @param backup as the user gave it; empty for the newest
-   * @param revisionBump at least 1, so the revision shows whether the restore has ended
+   * @param revisionBump how many more revisions the restore skips
    */
   record Request(String backup, long revisionBump, boolean isRehearsal) {}
 
   /** The services are all that the backup has. */
   record Result(String backupId, List<String> services) {}
+
+  /** Every restore skips more revisions than this, so the revision shows whether it has ended. */
+  private static final long UNRESTORED_REVISIONS = 1_000_000_000;
 
   private final SwarmSession session;
   private final RecoveryFile file;
@@ -127,7 +130,7 @@ final class Rebuild {
       ServiceBackups backups, TrivetClient client, long revision, Path mark) {
     String begun = read(mark);
     String id = backups.chooseForNewCluster(request.backup().isEmpty() ? begun : request.backup());
-    if (revision > request.revisionBump()) {
+    if (revision > UNRESTORED_REVISIONS) {
       if (!id.equals(begun)) {
         throw ErrorCode.RESTORE_REFUSED.exception(
             "this cluster has backup %s already; to start again, run 'trivet swarm uninstall --delete-data'"

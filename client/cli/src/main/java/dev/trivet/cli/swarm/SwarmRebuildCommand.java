@@ -3,7 +3,6 @@ package dev.trivet.cli.swarm;
 import dev.trivet.cli.internal.backup.RevisionBump;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.internal.definitions.RecoveryFile;
 import dev.trivet.swarm.Installation;
 import dev.trivet.swarm.Session;
@@ -49,13 +48,7 @@ final class SwarmRebuildCommand implements Callable<Integer> {
       description = "The original still runs: set no webhooks, and schedule no backups.")
   private boolean isRehearsal;
 
-  @Option(
-      names = "--bump-revision",
-      paramLabel = "COUNT",
-      defaultValue = "1000000000",
-      description = "Skip this many revisions of the keys (default: ${DEFAULT-VALUE}).")
-  private long bump;
-
+  @Mixin private final RevisionBump bump = new RevisionBump();
   @Mixin private final InstallOptions install = new InstallOptions();
   @Mixin private final SwarmOptions swarm = new SwarmOptions();
   @Mixin private final LoginOptions login = new LoginOptions();
@@ -63,10 +56,7 @@ final class SwarmRebuildCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (bump < 1 || bump > RevisionBump.MAX_COUNT) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--bump-revision is %d; it must be 1 to %d".formatted(bump, RevisionBump.MAX_COUNT));
-    }
+    long revisionBump = bump.count();
     RecoveryFile file = RecoveryFiles.read(path);
     Installation.Request request = install.request(servers, null);
     try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
@@ -74,7 +64,7 @@ final class SwarmRebuildCommand implements Callable<Integer> {
           new Rebuild(
               session.internal(),
               file,
-              new Rebuild.Request(backup.strip(), bump, isRehearsal),
+              new Rebuild.Request(backup.strip(), revisionBump, isRehearsal),
               output);
       rebuild.checkBeforeInstalling();
       Installation.Result installed =

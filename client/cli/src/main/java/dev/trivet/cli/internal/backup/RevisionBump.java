@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 /** The option of the commands that continue from an earlier state of the keys. */
 public final class RevisionBump implements OfOneCommand {
-  public static final long MAX_COUNT = 1_000_000_000_000L;
+  private static final long MAX_COUNT = 1_000_000_000_000L;
 
   @Option(
       names = "--bump-revision",

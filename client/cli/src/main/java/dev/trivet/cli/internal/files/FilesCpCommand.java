@@ -80,6 +80,12 @@ final class FilesCpCommand implements Callable<Integer> {
               warning ->
                   progress.print(() -> output.hint("warning: " + FileNames.printable(warning))));
       OpenVolumes.use(connection, volumes -> copyAll(volumes, sources, target, copy));
+      if (copy.skipped() > 0) {
+        throw new CommandFailure(
+            ErrorCode.CHECK_FAILED.exception(
+                "the copy lacks " + FilesCommand.entries(copy.skipped()) + "; all else is copied"),
+            "'trivet volume export' and 'trivet volume import' also copy pipes and devices");
+      }
       summary = copy.summary();
     }
     output.show(

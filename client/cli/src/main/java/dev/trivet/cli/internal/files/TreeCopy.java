@@ -54,6 +54,7 @@ final class TreeCopy {
   private final Consumer<String> warnings;
   private final TransferSummary.Builder summary = TransferSummary.newBuilder();
   private final byte[] buffer = new byte[256 << 10];
+  private long skipped;
 
   TreeCopy(ProgressBar progress, boolean keepsOwners, Consumer<String> warnings) {
     this.progress = progress;
@@ -63,6 +64,11 @@ final class TreeCopy {
 
   TransferSummary summary() {
     return summary.build();
+  }
+
+  /** How many sockets, pipes and devices were left out. */
+  long skipped() {
+    return skipped;
   }
 
   /** Null if there is no such file. Unlike {@link Files#exists}, it reports other errors. */
@@ -270,6 +276,7 @@ final class TreeCopy {
           writeFile(in, source, targetOf(source));
         }
       } else {
+        skipped++;
         warnings.accept("skipped " + source + ", which is a socket, a pipe or a device");
       }
       return FileVisitResult.CONTINUE;
