@@ -110,6 +110,7 @@ final class KernelCacheRacesIT extends KernelMounts {
     }
 
     assertThat(program.inputReader().readLine()).isEqualTo("Directory not empty True");
+    assertThat(program.waitFor()).isZero();
   }
 
   /** The other mount renames between this kernel's lookups of the source and the target. */
@@ -119,6 +120,7 @@ final class KernelCacheRacesIT extends KernelMounts {
     "SHARING_DELEGATED, d/job, e/claimed, os.listdir(a / 'd')",
     "SHARING_STRICT, d/tree, d/claimed, pass",
     "SHARING_STRICT, d/job, e/replaced, os.stat(a / 'e/replaced')",
+    "SHARING_STRICT, d/job, e/created, (a / target).touch(); time.sleep(1.1)",
     "SHARING_STRICT, d/job, e/claimed, (b / 'd/young').touch(); (b / 'd/job').touch()"
   })
   void oneOfTwoEqualRenamesFails(Sharing mode, String source, String target, String prelude)
@@ -170,6 +172,32 @@ final class KernelCacheRacesIT extends KernelMounts {
     }
 
     assertThat(program.inputReader().readLine()).isEqualTo("lost");
+    assertThat(program.waitFor()).isZero();
+  }
+
+  @Test
+  void aFileIsFoundUnderItsNewNameByAThreadThatHasJustUsedTheOldOne() throws Exception {
+    mounts = mountFilled(Sharing.SHARING_STRICT, "open('0', 'w').close()", RequestObserver.NONE);
+    String script =
+        """
+        def keep_fresh():
+          while True: os.stat('.'); time.sleep(0.0001)
+        threading.Thread(target=keep_fresh, daemon=True).start()
+        for n in range(5):
+          os.stat(str(n)); os.rename(b / str(n), b / str(n + 1))
+        print(os.stat('5').st_size)
+        """;
+
+    assertThat(runOnAll(script)).isEqualTo("0");
+  }
+
+  @Test
+  void aThreadThatDiesInAProgramIsNoticed() throws Exception {
+    Mounted mounted = mount(node.newVolume(0, Durability.DURABILITY_FSYNC));
+
+    start(mounted, "threading.Thread(target=os.stat, args=('missing',)).start()").waitFor();
+
+    assertThat(hasThreadDied()).isTrue();
   }
 
   @Test

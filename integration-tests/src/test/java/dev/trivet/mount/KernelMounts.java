@@ -31,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class KernelMounts {
   private static final Duration LONG_TTL = Duration.ofMinutes(10);
 
+  /** The exit code of a program one of whose threads has died. */
+  private static final int THREAD_DIED = 99;
+
   static InProcessNode node;
 
   @TempDir Path folder;
@@ -75,10 +78,17 @@ abstract class KernelMounts {
 
   @AfterEach
   void endProgramsAndMounts() {
+    boolean hasThreadDied = hasThreadDied();
     mounts.forEach(Mounted::cutOff);
     programs.forEach(Process::destroyForcibly);
     mounts.forEach(each -> each.mount().close());
     MountableMachine.detachBelow(folder);
+    assertThat(hasThreadDied).as("a thread of a program has died; see its output").isFalse();
+  }
+
+  /** Reports each such program only once. */
+  boolean hasThreadDied() {
+    return programs.removeIf(each -> !each.isAlive() && each.exitValue() == THREAD_DIED);
   }
 
   Mounted mount(String volume) throws IOException {
@@ -172,9 +182,10 @@ abstract class KernelMounts {
     String header =
         """
         import fcntl, mmap, os, sys, threading, time
-        threading.excepthook = lambda error: (threading.__excepthook__(error), os._exit(1))
+        threading.excepthook = lambda error: (threading.__excepthook__(error), os._exit(%d))
         os.chdir(sys.argv[1])
-        """;
+        """
+            .formatted(THREAD_DIED);
     String python = ForeignProgram.PYTHON.require().toString();
     programs.add(
         new ProcessBuilder(python, "-u", "-c", header + script, mounted.directory().toString())

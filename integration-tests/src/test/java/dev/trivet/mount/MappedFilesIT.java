@@ -14,6 +14,7 @@ import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -204,6 +205,52 @@ final class MappedFilesIT extends KernelMounts {
 
     assertThat(mounted.mount().hasLostWrites()).isFalse();
     assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+  }
+
+  @Test
+  void aMountThatIsStoppedWaitsUntilTheClusterHasRoomForItsData() throws Exception {
+    String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
+    Mounted mounted = mount(volume);
+    Process program = store(mounted);
+    mounted.channel().rejection =
+        name -> Set.of("Mutate", "WriteExtent").contains(name) ? ErrorCode.NO_SPACE : null;
+    proceed(program);
+    program.waitFor();
+
+    CompletableFuture<Void> closed =
+        CompletableFuture.runAsync(mounted.mount()::close, Thread::startVirtualThread);
+    await().until(() -> mounted.mount().local().isWaitingForRoom() || closed.isDone());
+    mounted.channel().forgetCalls();
+    await().until(() -> mounted.channel().calls().size() > 3 || closed.isDone());
+    mounted.cutOff();
+    closed.join();
+
+    assertThat(mounted.mount().hasLostWrites()).isFalse();
+    assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+  }
+
+  @Test
+  void aCopyIntoAMappedPageNeitherLosesAStoreNorIsUndoneByIt() throws Exception {
+    String script =
+        """
+        size, stored, wrong = 1 << 18, mmap.mmap(-1, 4096), 0
+        source = os.open('source', os.O_RDWR | os.O_CREAT); os.write(source, b's' * size)
+        def store():
+          with mmap.mmap(fd, 4096) as page:
+            while not done.is_set() and (count := len(counts)) < 1000:
+              page[count] = 1; counts.append(count); page.flush(); started.set()
+        for n in range(20):
+          fd = os.open(str(n), os.O_RDWR | os.O_CREAT); os.write(fd, b'x' * 4096); os.fsync(fd)
+          started, done, counts = threading.Event(), threading.Event(), []
+          thread = threading.Thread(target=store); thread.start(); started.wait()
+          assert os.copy_file_range(source, fd, size, 0, 1000) == size
+          done.set(); thread.join()
+          os.readv(os.open(str(n), os.O_DIRECT), [stored])
+          wrong += stored[:] != (b'\\1' * len(counts)).ljust(1000, b'x') + b's' * 3096
+        print(wrong)
+        """;
+
+    assertThat(run(mount(newVolume(false)), script)).isEqualTo("0");
   }
 
   /** The writes of the first files fill the kernel's queue of background requests. */

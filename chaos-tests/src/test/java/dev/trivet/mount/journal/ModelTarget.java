@@ -148,9 +148,4 @@ final class ModelTarget implements CheckpointTarget {
   public void fence(RuntimeException cause) {
     throw cause;
   }
-
-  @Override
-  public boolean isClosing() {
-    return false;
-  }
 }

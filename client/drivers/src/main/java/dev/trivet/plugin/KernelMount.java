@@ -105,6 +105,11 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
+  public boolean isWaitingForRoom() {
+    return mount.isWaitingForRoom();
+  }
+
+  @Override
   public boolean mayBeInContainer() {
     return names.device() == null || MountCopies.mayExist(names.device(), place.mountpoint());
   }

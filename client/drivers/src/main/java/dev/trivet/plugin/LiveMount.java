@@ -132,7 +132,9 @@ final class LiveMount {
   /** A description for display. */
   String state() {
     if (closing != null) {
-      return "being unmounted";
+      return isOpen() && opening.join().isWaitingForRoom()
+          ? "being unmounted, once the disks have room for what was written"
+          : "being unmounted";
     }
     if (!isOpen()) {
       return isResumed ? "being resumed" : "being mounted";

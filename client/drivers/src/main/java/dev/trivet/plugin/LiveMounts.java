@@ -400,7 +400,21 @@ final class LiveMounts {
     }
   }
 
-  /** Ends every mount that is open and not suspended, waiting up to the limit. */
+  /** Whether an unmount has data for which the cluster has no room yet. */
+  boolean isWaitingForRoom() {
+    lock.lock();
+    try {
+      return byVolume.values().stream()
+          .anyMatch(mount -> mount.isOpen() && mount.opening.join().isWaitingForRoom());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Ends every mount that is open and not suspended. Waits up to the limit, and beyond it for those
+   * that need room for their data.
+   */
   void closeAll(Duration limit) {
     List<CompletableFuture<Boolean>> all;
     lock.lock();
@@ -414,8 +428,7 @@ final class LiveMounts {
       lock.unlock();
     }
     try {
-      CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-          .get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      awaitClosed(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), limit);
     } catch (TimeoutException | ExecutionException e) {
       LOG.warn(
           getMarker("LiveMounts.not-every-volume-was-unmounted-within-ms"),
@@ -424,6 +437,20 @@ final class LiveMounts {
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void awaitClosed(CompletableFuture<Void> all, Duration limit)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    while (true) {
+      try {
+        all.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        return;
+      } catch (TimeoutException e) {
+        if (!isWaitingForRoom()) {
+          throw e;
+        }
+      }
     }
   }
 

@@ -50,6 +50,9 @@ final class MountHandover {
    *     mounts then continue
    */
   synchronized void suspendForSuccessor() {
+    if (mounts.isWaitingForRoom()) {
+      throw ErrorCode.NOT_PERMITTED.exception("an unmount is waiting for room on the disks");
+    }
     List<OpenMount> open = mounts.stopMounting();
     if (!open.isEmpty() && !isPossible()) {
       mounts.continueMounting();

@@ -60,6 +60,11 @@ interface OpenMount extends AutoCloseable {
   @Override
   void close();
 
+  /** Whether {@link #close} waits until the cluster has room for what was written. */
+  default boolean isWaitingForRoom() {
+    return false;
+  }
+
   /** Whether the mount waits for valid credentials. */
   default boolean isLockedOut() {
     return false;

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -188,6 +189,22 @@ final class LiveMountsTest {
   }
 
   @Test
+  void aDriverThatStopsWaitsForAnUnmountThatNeedsRoom() {
+    mayOpen.release();
+    mounts.mount("v", "one", in(LONG));
+    opened.getFirst().isWaitingForRoom = true;
+
+    CompletableFuture<Void> stopped =
+        CompletableFuture.runAsync(() -> mounts.closeAll(SHORT), Thread::startVirtualThread);
+    await().during(SHORT.multipliedBy(10)).until(() -> !stopped.isDone());
+    assertThat(mounts.stateOf("v")).contains("room");
+    mayClose.release();
+    stopped.join();
+
+    assertThat(opened.getFirst().isClosed).isTrue();
+  }
+
+  @Test
   void aMountThatFailedIsTriedAgainByTheNextCall() {
     LiveMounts failing =
         new LiveMounts(
@@ -255,6 +272,13 @@ final class LiveMountsTest {
     @Override
     public boolean isAlive() {
       return isAlive;
+    }
+
+    volatile boolean isWaitingForRoom;
+
+    @Override
+    public boolean isWaitingForRoom() {
+      return isWaitingForRoom;
     }
 
     volatile boolean isInContainer = true;

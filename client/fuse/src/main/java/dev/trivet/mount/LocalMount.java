@@ -50,6 +50,7 @@ final class LocalMount implements ServedMount {
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile Runnable periodicTask = () -> {};
   private volatile boolean hasLostWrites;
+  private volatile boolean isWaitingForRoom;
 
   private LocalMount(
       Path mountpoint,
@@ -269,6 +270,11 @@ final class LocalMount implements ServedMount {
     return hasLostWrites;
   }
 
+  /** Whether the mount has left its directory, and has data for which the cluster has no room. */
+  boolean isWaitingForRoom() {
+    return isWaitingForRoom && ended.getCount() > 0;
+  }
+
   /** Whether requests are served now, instead of waiting for contact with the cluster. */
   boolean isCertain() {
     return session.isCertain();
@@ -366,16 +372,20 @@ final class LocalMount implements ServedMount {
     fileSystem.closeDirectories();
   }
 
-  /** After a plain umount, the session outlasts full disks until the process is told to stop. */
+  /** However the mount was ended, its session outlasts full disks. Only a kill discards data. */
   private void writeBackWhenThereIsRoom() throws InterruptedException {
     TrivetException failure = writeBack();
     if (failure != null && mayWaitForRoom(failure)) {
+      isWaitingForRoom = true;
       LOG.warn(
           getMarker("LocalMount.waiting-for-room"),
           "{} is unmounted, but holds its volume until there is room for what was written",
           mountpoint);
     }
     while (failure != null && mayWaitForRoom(failure)) {
+      if (session.isCertain()) {
+        session.prolongClosing();
+      }
       Thread.sleep(ROOM_INTERVAL);
       failure = writeBack();
     }
@@ -390,7 +400,7 @@ final class LocalMount implements ServedMount {
   }
 
   private boolean mayWaitForRoom(TrivetException failure) {
-    return OpenFiles.isLackOfSpace(failure) && !session.isClosing() && !session.isOver();
+    return OpenFiles.isLackOfSpace(failure) && !session.hasGivenUp() && !session.isOver();
   }
 
   /** Returns why not everything could be stored; null if it was. */

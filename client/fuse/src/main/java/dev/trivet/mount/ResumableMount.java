@@ -246,6 +246,11 @@ public final class ResumableMount {
     return mount.isLockedOut();
   }
 
+  /** Whether {@link #close} waits until the cluster has room for what was written. */
+  public boolean isWaitingForRoom() {
+    return mount.isWaitingForRoom();
+  }
+
   /** As {@link FuseConnection#device}. */
   public @Nullable String device() {
     return mount.connection().device();

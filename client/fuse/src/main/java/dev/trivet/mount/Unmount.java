@@ -43,7 +43,7 @@ public final class Unmount {
             mountpoint
                 + " is still mounted, because its writes could not be stored ("
                 + again.getMessage()
-                + "); free some space and try again, or stop the mount's process to discard them",
+                + "); free some space and try again, or kill the mount's process to discard them",
             again);
       }
     }

@@ -172,7 +172,8 @@ public final class VolumeMount implements AutoCloseable {
 
   /**
    * Stores what was written, unmounts, and releases the volume. Programs that still use the
-   * directory get errors from then on.
+   * directory get errors from then on. If the cluster's disks are too full for what the mount has
+   * accepted, this waits until there is room.
    */
   @Override
   public void close() {

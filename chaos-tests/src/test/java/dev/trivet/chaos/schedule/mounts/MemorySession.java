@@ -304,11 +304,6 @@ final class MemorySession implements Cluster {
   }
 
   @Override
-  public boolean isClosing() {
-    return isOver;
-  }
-
-  @Override
   public boolean isOver() {
     return isOver;
   }

@@ -248,7 +248,7 @@ final class JournalSender implements Runnable {
   /** Backs off if waiting can help; otherwise throws the rejection. */
   private void stall(TrivetException rejection) throws InterruptedException {
     ErrorCode code = rejection.code();
-    if ((code != ErrorCode.NO_SPACE && code != ErrorCode.QUOTA_EXCEEDED) || target.isClosing()) {
+    if (code != ErrorCode.NO_SPACE && code != ErrorCode.QUOTA_EXCEEDED) {
       throw rejection;
     }
     if (!isStalled) {

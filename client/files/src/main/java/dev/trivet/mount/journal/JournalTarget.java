@@ -41,7 +41,4 @@ public interface JournalTarget {
 
   /** Ends the session, because changes that programs have seen can never be committed. */
   void fence(RuntimeException cause);
-
-  /** Whether the mount is ending, so that waiting for free space is pointless. */
-  boolean isClosing();
 }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import com.google.common.collect.RangeSet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -29,7 +30,7 @@ public final class KernelChannel {
   /** Keeps the descriptor from being closed, and its number reused, during a write. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  private boolean isClosed;
+  private volatile boolean isClosed;
 
   KernelChannel(
       Path directory,
@@ -89,6 +90,14 @@ public final class KernelChannel {
     var _ = invalidate(inode, offset, length);
   }
 
+  /**
+   * The bytes of a file for whose pages {@link #dropPages} would wait, because a running request
+   * holds them. It misses the requests that are {@linkplain #isBacklogged not read yet}.
+   */
+  public RangeSet<Long> heldPages(long inode) {
+    return running.heldPages(inode, Libc.call("getpagesize"));
+  }
+
   private boolean invalidate(long inode, long offset, long length) {
     // fuse_notify_inval_inode_out. A length of 0 reaches to the end of the file.
     ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder());
@@ -138,6 +147,11 @@ public final class KernelChannel {
   /** Whether no thread is free to read, so that new requests wait in the kernel. */
   public boolean isBacklogged() {
     return !readers.isReading();
+  }
+
+  /** Whether the mount has ended. */
+  public boolean isClosed() {
+    return isClosed;
   }
 
   /** Whether the caller of a request has received a signal. */

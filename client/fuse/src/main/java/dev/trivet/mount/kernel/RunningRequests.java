@@ -1,5 +1,9 @@
 package dev.trivet.mount.kernel;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.common.math.LongMath;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.internal.callers.Caller;
 import java.time.Duration;
@@ -33,6 +37,7 @@ final class RunningRequests {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private static final int MAX_INTERRUPTS = 1024;
+  private static final int FATTR_SIZE = 1 << 3;
 
   /**
    * @param release sends the error
@@ -94,6 +99,27 @@ final class RunningRequests {
     if (abandonedChanges.remove(request.unique())) {
       notifyAll();
     }
+  }
+
+  /** As {@link KernelChannel#heldPages}. */
+  synchronized RangeSet<Long> heldPages(long inode, int pageBytes) {
+    RangeSet<Long> held = TreeRangeSet.create();
+    for (Request request : all) {
+      if (request.node() != inode || request.isAbandoned()) {
+        continue;
+      }
+      if (request.opcode() == Opcode.READ || request.opcode() == Opcode.WRITE) {
+        // fuse_read_in and fuse_write_in begin alike.
+        long offset = request.body().getLong(8);
+        long end = LongMath.saturatedAdd(offset, request.body().getInt(16) + pageBytes - 1L);
+        held.add(Range.closedOpen(offset - offset % pageBytes, end - end % pageBytes));
+      } else if (request.opcode() == Opcode.SETATTR
+          && (request.body().getInt(0) & FATTR_SIZE) != 0) {
+        // No page is written back during a truncation.
+        held.add(Range.all());
+      }
+    }
+    return held;
   }
 
   /** As {@link KernelChannel#watch}. */

@@ -32,11 +32,6 @@ record SuppliedSession(SharedSession session, String volumeName) implements Clus
   }
 
   @Override
-  public boolean isClosing() {
-    return session.isOver();
-  }
-
-  @Override
   public boolean isOver() {
     return session.isOver();
   }

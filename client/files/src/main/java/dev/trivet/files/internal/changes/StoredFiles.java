@@ -146,9 +146,4 @@ public final class StoredFiles implements CheckpointTarget {
   public void fence(RuntimeException cause) {
     cluster.fence(cause);
   }
-
-  @Override
-  public boolean isClosing() {
-    return cluster.isClosing();
-  }
 }

@@ -30,9 +30,6 @@ public interface Cluster {
   /** The monotonic clock of the session's lease. */
   long nanoTime();
 
-  /** Whether the mount is ending, so that waiting for free space is pointless. */
-  boolean isClosing();
-
   /** Whether the session has ended, or the mount is closing and waits no longer. */
   boolean isOver();
 

@@ -57,11 +57,6 @@ public record SessionCluster(VolumeSession session) implements Cluster, Metadata
   }
 
   @Override
-  public boolean isClosing() {
-    return session.isClosing();
-  }
-
-  @Override
   public boolean isOver() {
     return session.isOver() || session.hasGivenUp();
   }

@@ -2,11 +2,16 @@ package dev.trivet.mount.internal.caches;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.mount.kernel.KernelChannel;
+import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.proto.files.Attributes;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -19,27 +24,38 @@ import org.jspecify.annotations.Nullable;
  * then starts the call again, once.
  *
  * <p>The kernel swallows that error if it is only checking a name that it has cached. It then looks
- * the name up again, so the error is kept for that request. Thread-safe.
+ * the name up again at once, and that request must fail too. A call that has started again may ask
+ * for the same name, but first checks the directory's permissions. So the kernel is kept from
+ * caching the directory's attributes until the thread's next request. Thread-safe.
  */
 public final class EqualRenames {
   /** The two lookups of a rename are no further apart. */
   private static final Duration CALL = Duration.ofSeconds(10);
 
   private static final int MAX_THREADS = 256;
-  private static final int MAX_NAMES = 4096;
 
   /**
    * A thread's last lookup.
    *
-   * @param isErrorDue whether the next one must fail if it is for the same name
+   * @param isErrorDue whether the thread's next request must fail if it is the same lookup
    */
-  private record Lookup(ChangedName name, long inode, long nanos, boolean isErrorDue) {}
+  private record Lookup(ChangedName name, long inode, long nanos, boolean isErrorDue) {
+    boolean isRecent() {
+      return System.nanoTime() - nanos < CALL.toNanos();
+    }
+  }
+
+  private final KernelChannel kernel;
 
   /** By thread; oldest first. Those outside this PID namespace are listed by the negated inode. */
   @GuardedBy("this") private final SequencedMap<Long, Lookup> lookups = new LinkedHashMap<>();
 
-  /** What the kernel was last told about a name; oldest first. */
-  @GuardedBy("this") private final SequencedMap<ChangedName, Long> inodes = new LinkedHashMap<>();
+  /** False only if no lookup has an error due. */
+  private volatile boolean mayHaveErrorDue;
+
+  public EqualRenames(KernelChannel kernel) {
+    this.kernel = kernel;
+  }
 
   /**
    * Records a lookup, and returns whether it must fail. May block.
@@ -51,23 +67,67 @@ public final class EqualRenames {
       FileSystem files, int thread, ChangedName name, long inode, boolean hadOtherName) {
     long key = thread == 0 ? -inode : thread;
     Lookup last = lastOf(key);
+    if (inode == 0) {
+      return false;
+    }
+    boolean isSameInode = last != null && last.inode() == inode;
+    boolean isSameName = last != null && last.name().equals(name);
+    if (last != null && isSameInode && isSameName && last.isErrorDue()) {
+      record(key, new Lookup(name, inode, System.nanoTime(), false));
+      return true;
+    }
     boolean isMoved =
-        hadOtherName
-            || (last != null
-                && last.inode() == inode
-                && (last.name().equals(name) ? last.isErrorDue() : isGone(files, last)));
-    return record(key, name, inode, isMoved);
+        hadOtherName || (last != null && isSameInode && !isSameName && isGone(files, last));
+    record(key, new Lookup(name, inode, System.nanoTime(), isMoved));
+    if (isMoved) {
+      kernel.dropAttributes(name.parent());
+    }
+    return isMoved;
   }
 
   /** The kernel is changing a name itself, so it has no outdated copy of it. */
   public synchronized void changing(ChangedName name) {
     lookups.values().removeIf(each -> each.name().equals(name));
-    inodes.remove(name);
+  }
+
+  /** Must see each successful response before it is sent. */
+  public void responding(Request request) {
+    if (!mayHaveErrorDue) {
+      return;
+    }
+    switch (request.opcode()) {
+      case Opcode.GETATTR -> {
+        restarted(request.pid(), request.node());
+        keepUncached(request.node());
+      }
+      case Opcode.STATX, Opcode.SETATTR -> keepUncached(request.node());
+      case Opcode.LOOKUP, Opcode.READDIRPLUS ->
+          SentEntry.allIn(request).forEach(each -> keepUncached(each.inode()));
+      default -> {}
+    }
+  }
+
+  private synchronized void restarted(int thread, long directory) {
+    lookups.replaceAll(
+        (key, each) ->
+            Math.max(key, 0) == thread && each.name().parent() == directory
+                ? new Lookup(each.name(), each.inode(), each.nanos(), false)
+                : each);
+  }
+
+  /** A notification voids the attributes in all responses that are on their way. */
+  private synchronized void keepUncached(long inode) {
+    List<Lookup> due =
+        lookups.values().stream().filter(each -> each.isErrorDue() && each.isRecent()).toList();
+    mayHaveErrorDue = !due.isEmpty();
+    if (due.stream().anyMatch(each -> each.name().parent() == inode)) {
+      kernel.dropAttributes(inode);
+    }
   }
 
   private synchronized @Nullable Lookup lastOf(long key) {
     Lookup last = lookups.remove(key);
-    return last != null && System.nanoTime() - last.nanos() < CALL.toNanos() ? last : null;
+    return last != null && last.isRecent() ? last : null;
   }
 
   private static boolean isGone(FileSystem files, Lookup last) {
@@ -80,20 +140,13 @@ public final class EqualRenames {
     }
   }
 
-  private synchronized boolean record(long key, ChangedName name, long inode, boolean isMoved) {
-    Long before = inodes.remove(name);
-    if (inode == 0) {
-      return false;
-    }
-    boolean isCheck = before != null && before != inode;
-    inodes.put(name, inode);
-    lookups.put(key, new Lookup(name, inode, System.nanoTime(), isMoved && isCheck));
-    if (inodes.size() > MAX_NAMES) {
-      inodes.pollFirstEntry();
+  private synchronized void record(long key, Lookup lookup) {
+    lookups.put(key, lookup);
+    if (lookup.isErrorDue()) {
+      mayHaveErrorDue = true;
     }
     if (lookups.size() > MAX_THREADS) {
       lookups.pollFirstEntry();
     }
-    return isMoved && !isCheck;
   }
 }

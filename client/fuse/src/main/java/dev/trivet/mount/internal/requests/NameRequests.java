@@ -8,6 +8,7 @@ import dev.trivet.mount.internal.caches.CacheTimes;
 import dev.trivet.mount.internal.caches.ChangedName;
 import dev.trivet.mount.internal.caches.EqualRenames;
 import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.ErrnoException;
 import dev.trivet.mount.posix.FileSystem;
@@ -32,7 +33,8 @@ final class NameRequests {
   /** Null unless the volume is shared. */
   private final @Nullable SharedMount sharing;
 
-  private final EqualRenames renames = new EqualRenames();
+  /** Null unless the volume is shared; set before the first request. */
+  private volatile @Nullable EqualRenames equalRenames;
 
   NameRequests(FileRequests opened, CacheTimes times, @Nullable SharedMount sharing) {
     this.sharing = sharing;
@@ -40,10 +42,15 @@ final class NameRequests {
     this.times = times;
   }
 
+  void connect(KernelChannel kernel) {
+    equalRenames = sharing == null ? null : new EqualRenames(kernel);
+  }
+
   void lookup(FileSystem files, Request request) {
     ByteString name = name(request.body());
     Attributes found = files.lookup(request.node(), name);
-    if (sharing != null && !sharing.isAlone()) {
+    EqualRenames renames = equalRenames;
+    if (sharing != null && renames != null && !sharing.isAlone()) {
       ChangedName looked = new ChangedName(request.node(), name);
       long inode = found == null ? 0 : found.getInode();
       boolean hadOtherName = inode != 0 && awaitOtherName(sharing, looked, inode);
@@ -74,8 +81,17 @@ final class NameRequests {
 
   /** Must see each request before it is handled. */
   void observe(Request request) {
-    if (sharing != null) {
+    EqualRenames renames = equalRenames;
+    if (renames != null) {
       ChangedName.allIn(request).forEach(renames::changing);
+    }
+  }
+
+  /** As {@link EqualRenames#responding}. */
+  void responding(Request request) {
+    EqualRenames renames = equalRenames;
+    if (renames != null) {
+      renames.responding(request);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.trivet.mount.internal.requests;
 import dev.trivet.errors.Errno;
 import dev.trivet.mount.internal.caches.KernelVersion;
 import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.MappableFiles;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.AssumedData;
 import dev.trivet.mount.posix.ErrnoException;
@@ -30,13 +31,18 @@ final class RangeRequests {
   /** Keeps the result within an int. */
   private static final long MAX_COPIED_BYTES = 1 << 30;
 
+  /** A multiple of every page size. */
+  private static final long LARGEST_PAGE_BYTES = 64 << 10;
+
   private final AssumedData assumedData = new AssumedData();
   private final ClearedRanges cleared;
+  private final MappableFiles mappable;
 
   /** Before Linux 5.16, the kernel keeps the old size of a file that a copy has extended. */
   private final boolean mayExtendByCopy;
 
-  RangeRequests(ClearedRanges cleared, KernelVersion linux) {
+  RangeRequests(ClearedRanges cleared, MappableFiles mappable, KernelVersion linux) {
+    this.mappable = mappable;
     this.cleared = cleared;
     this.mayExtendByCopy = linux.isAtLeast(5, 16);
   }
@@ -120,7 +126,11 @@ final class RangeRequests {
 
     requireRange(targetOffset, length);
     long target = body.getLong(16);
-    if (!mayExtendByCopy && targetOffset + length > files.attributes(target).getSizeBytes()) {
+    long size = files.attributes(target).getSizeBytes();
+    // A store during the copy would write the page's old bytes back, or be dropped with the page.
+    boolean mayBeMapped =
+        mappable.contains(target) && targetOffset - targetOffset % LARGEST_PAGE_BYTES < size;
+    if (mayBeMapped || (!mayExtendByCopy && targetOffset + length > size)) {
       throw new ErrnoException(Errno.EOPNOTSUPP);
     }
 

@@ -13,6 +13,7 @@ import dev.trivet.mount.internal.caches.EntryAttributes;
 import dev.trivet.mount.internal.caches.ExclusiveCache;
 import dev.trivet.mount.internal.caches.KernelListings;
 import dev.trivet.mount.internal.caches.KernelVersion;
+import dev.trivet.mount.internal.caches.LapsedPages;
 import dev.trivet.mount.internal.caches.OwnChanges;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
@@ -34,7 +35,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -77,8 +77,8 @@ public final class VolumeFileSystem implements RequestHandler {
   /** Null if the volume is shared; set before the first request. */
   private volatile @Nullable ExclusiveCache cache;
 
-  /** Null before the kernel is connected, and once the pages of a fenced mount are dropped. */
-  private final AtomicReference<@Nullable KernelChannel> pageCache = new AtomicReference<>();
+  /** Null before the kernel is connected. */
+  private volatile @Nullable LapsedPages lapsedPages;
 
   /** Of the previous process; they are taken on once the kernel is connected. */
   private List<LockRequest> inheritedLockRequests = List.of();
@@ -100,7 +100,7 @@ public final class VolumeFileSystem implements RequestHandler {
     this.source = source;
     SharedMount sharing = source instanceof SharedMount shared ? shared : null;
     this.bytes = new FileRequests(sharing, cleared);
-    this.ranges = new RangeRequests(cleared, KernelVersion.running());
+    this.ranges = new RangeRequests(cleared, mapped.files(), KernelVersion.running());
     VolumeFiles exclusive = exclusiveFiles();
     CacheTimes times = new CacheTimes(exclusive, KernelVersion.running());
     this.attributes = new AttributeRequests(times);
@@ -202,6 +202,7 @@ public final class VolumeFileSystem implements RequestHandler {
     awaitContradictions(request, errno);
     observer.responding(request, errno);
     if (errno == 0) {
+      names.responding(request);
       mapped.files().succeeded(request);
     }
     if (errno == 0 && change != null) {
@@ -210,9 +211,13 @@ public final class VolumeFileSystem implements RequestHandler {
     if (errno == 0 && exclusive != null) {
       exclusive.changes().responding(changeCount, request);
     }
-    // EIO makes no claim about the volume that could be stale.
+    // EIO makes no claim about the volume that could be stale. Neither does the response to a
+    // write-back of mapped pages, for which the drop of a lapsed mount's pages waits.
     boolean needsSession =
-        errno != Errno.EIO && !Opcode.isClose(request.opcode()) && !request.isAbandoned();
+        errno != Errno.EIO
+            && !Opcode.isClose(request.opcode())
+            && !(request.isPageWriteBack() && !session.isOver())
+            && !request.isAbandoned();
     boolean isUncertain = needsSession && !session.awaitCertain(request::isAbandoned);
     if (isUncertain) {
       request.sendError(Errno.EIO);
@@ -365,10 +370,12 @@ public final class VolumeFileSystem implements RequestHandler {
   public void connected(KernelChannel kernel) {
     mapped.connect(kernel);
     cleared.connect(kernel);
-    pageCache.set(kernel);
+    names.connect(kernel);
     KernelListings listings = directories.connect(kernel);
     VolumeFiles exclusive = exclusiveFiles();
     cache = exclusive == null ? null : new ExclusiveCache(kernel, session, exclusive);
+    VolumeFiles files = source instanceof SharedMount shared ? shared.files() : exclusive;
+    lapsedPages = files == null ? null : new LapsedPages(kernel, session, files);
     if (source instanceof SharedMount shared) {
       shared.connect(kernel);
       shared.connectListings(listings);
@@ -415,18 +422,12 @@ public final class VolumeFileSystem implements RequestHandler {
     expireRoot();
   }
 
-  /** As {@link ExclusiveCache#checkSession}. Also drops the open files' pages after a fence. */
+  /** As {@link ExclusiveCache#checkSession} and {@link LapsedPages#checkSession}. */
   public void checkSession() {
     withCache(ExclusiveCache::checkSession);
-    KernelChannel kernel = session.isFenced() ? pageCache.getAndSet(null) : null;
-    VolumeFiles files = source instanceof SharedMount shared ? shared.files() : exclusiveFiles();
-    if (kernel != null && files != null) {
-      // Every request fails at once now, so none holds a page for long.
-      Thread.ofPlatform()
-          .daemon()
-          .name("volume-fenced-pages")
-          .start(
-              () -> files.openFiles().all().forEach(file -> kernel.dropPages(file.number(), 0, 0)));
+    LapsedPages pages = lapsedPages;
+    if (pages != null) {
+      pages.checkSession();
     }
   }
 

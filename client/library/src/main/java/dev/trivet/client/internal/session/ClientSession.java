@@ -141,8 +141,9 @@ public class ClientSession implements AutoCloseable {
     clock.giveUpAfter(SessionRetries.PATIENCE);
   }
 
-  public boolean isClosing() {
-    return clock.isClosing();
+  /** Starts the wait of {@link #beginClosing} again, because the cluster is still responding. */
+  public void prolongClosing() {
+    clock.postponeGivingUp(SessionRetries.PATIENCE);
   }
 
   public boolean hasGivenUp() {

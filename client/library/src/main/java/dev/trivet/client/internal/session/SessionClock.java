@@ -91,8 +91,11 @@ public final class SessionClock {
     }
   }
 
-  boolean isClosing() {
-    return giveUpNanos != null;
+  /** Counts the limit of {@link #giveUpAfter} from now, if there is one. */
+  synchronized void postponeGivingUp(Duration limit) {
+    if (giveUpNanos != null) {
+      giveUpNanos = nanoTime.getAsLong() + limit.toNanos();
+    }
   }
 
   boolean hasGivenUp() {
