@@ -89,7 +89,7 @@ final class Damage {
     return channel.read(one, at) == 1 ? Byte.toUnsignedInt(one.get(0)) : 0;
   }
 
-  private static void write(FileChannel channel, long at, byte[] bytes) throws IOException {
+  static void write(FileChannel channel, long at, byte[] bytes) throws IOException {
     ByteBuffer left = ByteBuffer.wrap(bytes);
     while (left.hasRemaining()) {
       channel.write(left, at + left.position());

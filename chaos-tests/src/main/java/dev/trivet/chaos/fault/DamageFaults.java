@@ -25,10 +25,10 @@ final class DamageFaults {
   /** A copy counts as old once it is this many entries behind. */
   private static final long OLD_ENTRIES = 100;
 
-  private static final String LOG = "raft/*/current/log_*";
+  static final String LOG = "raft/*/current/log_*";
   private static final String OPEN_LOG = "raft/*/current/log_inprogress_*";
   private static final Duration COME_BACK = Duration.ofSeconds(25);
-  private static final Pattern COMPLAINT =
+  static final Pattern COMPLAINT =
       Pattern.compile("(?i)corrupt|damaged|checksum|half written|DATA_");
 
   private DamageFaults() {}
@@ -41,6 +41,8 @@ final class DamageFaults {
             flip("flip-extent", "extents/**", false),
             flip("flip-snapshot", "raft/*/sm/checkpoint*/**", true),
             flip("flip-identity", "identity", true),
+            BlankSectors.ofLog(),
+            BlankSectors.ofJournal(),
             FaultKind.of(
                 "torn-tail", "the log ends in an entry that is half written", DamageFaults::tear),
             FaultKind.of(
@@ -101,7 +103,7 @@ final class DamageFaults {
   }
 
   /** Waits until it serves or has ended. */
-  private static boolean comesBack(LocalNode node) throws InterruptedException {
+  static boolean comesBack(LocalNode node) throws InterruptedException {
     var _ = Waiting.comes(COME_BACK, () -> node.isReady() || !node.isRunning());
     return node.isReady();
   }
@@ -121,7 +123,7 @@ final class DamageFaults {
     return found.isEmpty() ? Optional.empty() : Optional.of(scene.pick(found));
   }
 
-  private static List<Path> matching(Path folder, String files) throws IOException {
+  static List<Path> matching(Path folder, String files) throws IOException {
     PathMatcher matcher = FileSystems.getDefault().getPathMatcher("glob:" + files);
     try (var all = Files.walk(folder)) {
       List<Path> found = new ArrayList<>();
@@ -184,7 +186,7 @@ final class DamageFaults {
   }
 
   /** The last entry that a node reports as applied; 0 if it does not respond. */
-  private static long applied(LocalNode node) {
+  static long applied(LocalNode node) {
     return Scene.status(node).map(StatusResponse::getRaftAppliedIndex).orElse(0L);
   }
 }

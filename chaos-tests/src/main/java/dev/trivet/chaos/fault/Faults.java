@@ -18,7 +18,14 @@ public final class Faults {
    * that is alone sends too few for any to wait.
    */
   private static final Set<String> SILENCING =
-      Set.of("kill-all", "kill-majority", "power-all", "power-all-mount", "pause-all");
+      Set.of(
+          "kill-all",
+          "kill-majority",
+          "power-all",
+          "power-all-mount",
+          "pause-all",
+          "blank-log",
+          "blank-journal");
 
   /** These wait for the cluster to serve while they are in force. */
   private static final Set<String> NEEDING_QUORUM =
