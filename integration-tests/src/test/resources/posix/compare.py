@@ -5,7 +5,7 @@ import ctypes, errno, mmap, os, random, sys
 NAMES = 'abc'
 BLOCK = 4096
 # A mount shares the stored data of a copy only from 256 KiB on.
-SIZES = 1, 100, BLOCK, 70_000, 300_000
+SIZES = 1, 100, BLOCK, 70_000, 300_000, 300_000
 PUNCH_HOLE = 0x03
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -33,6 +33,11 @@ class Side:
             aligned.write(data[:BLOCK])
             flags = os.O_WRONLY | (0 if self.is_local else os.O_DIRECT)
             return self.use(path, flags, lambda fd: os.pwrite(fd, aligned, offset // BLOCK * BLOCK))
+
+    def read_directly(self, path, other, offset, data):
+        with mmap.mmap(-1, 2 * BLOCK) as aligned:
+            flags = os.O_RDONLY | (0 if self.is_local else os.O_DIRECT)
+            return hash(aligned[:self.use(path, flags, lambda fd: os.preadv(fd, [aligned], offset // BLOCK * BLOCK))])
 
     def truncate(self, path, other, offset, data):
         os.truncate(path, offset)
@@ -92,12 +97,14 @@ def require(step, what, seen, expected):
 
 random.seed(seed)
 model, volume = Side(True), Side(False)
-CALLS = 'write write write_directly truncate punch copy copy open_appender open_appender append append link unlink rename'.split()
+CALLS = 'write write write_directly read_directly truncate punch copy copy copy open_appender open_appender link unlink rename'.split()
 for step in range(steps):
-    call, mount, (name, other) = random.choice(CALLS), random.choice(mounts), random.sample(NAMES, 2)
-    rest = random.randrange(random.choice(SIZES) + 1), random.randbytes(random.choice(SIZES))
-    expected = outcome(getattr(model, call), f'{local}/{name}', f'{local}/{other}', *rest)
-    require(step, call, outcome(getattr(volume, call), f'{mount}/{name}', f'{mount}/{other}', *rest), expected)
+    # The kernel does not ask for a file's size before an append, so that shows whether it has kept the right one.
+    for call in [random.choice(CALLS)] + ['append'] * (random.random() < 0.6):
+        mount, (name, other) = random.choice(mounts), random.sample(NAMES, 2)
+        rest = random.randrange(random.choice(SIZES) + 1), random.randbytes(random.choice(SIZES))
+        expected = outcome(getattr(model, call), f'{local}/{name}', f'{local}/{other}', *rest)
+        require(step, call, outcome(getattr(volume, call), f'{mount}/{name}', f'{mount}/{other}', *rest), expected)
     # Looking makes the kernel fetch attributes, which would hide what it has got wrong.
     if random.random() < 0.3 or step == steps - 1:
         for name in NAMES:
