@@ -1,5 +1,5 @@
 # Trivet's three nodes, one on each of three servers. How to use it: docs/how-to/deploy-stack-files.md
-#   head -c 32 /dev/urandom | base64 | docker secret create trivet-secret-1 -
+# Create the secrets that the end of this file names, as that page shows. Then:
 #   TRIVET_STACK_HOST_1=10.0.0.1 TRIVET_STACK_HOST_2=10.0.0.2 TRIVET_STACK_HOST_3=10.0.0.3 docker stack deploy -c deploy/stack.yml trivet
 # Label the servers trivet=1, 2 and 3: a node's data is local, so the node is pinned to its server. There are three services, not one
 # with three replicas, because each node has its own name and disk.
@@ -7,6 +7,7 @@
 # Swarm configs and secrets are immutable: a new one needs a new name, and all services that use it restart at once.
 # Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
 # TRIVET_STACK_DATA_1 to _3 name directories on data disks instead of the volumes: docs/how-to/data-disk.md
+# The lines marked "secure" give the nodes TLS and root's password. 'trivet swarm install --insecure' leaves them out.
 version: "3.8"
 
 x-node: &node
@@ -19,7 +20,13 @@ x-node: &node
     - {target: 9000, published: "${TRIVET_STACK_S3_PORT:-9000}", mode: host}  # S3
   command: [serve, "@/etc/trivet/node.options"]
   configs: [{source: node, target: /etc/trivet/node.options}]
-  secrets: [{source: cluster, target: trivet-secret, mode: 0400}]
+  secrets:
+    - {source: cluster, target: trivet-secret, mode: 0400}
+    - {source: authority, target: ca.pem, mode: 0400}  # secure
+    - {source: certificate, target: node.pem, mode: 0400}  # secure
+    - {source: key, target: node.key, mode: 0400}  # secure
+    # The image passes this file as --root-password-file. Older images ignore it, but would reject an unknown variable.
+    - {source: root-password, target: trivet-root-password, mode: 0400}  # secure: root
   healthcheck:
     # A healthy node closes the connection when the client does, with or without TLS. A hung node lets the check time out.
     test: ["CMD", "/bin/busybox", "nc", "127.0.0.1", "2379"]
@@ -47,6 +54,13 @@ x-deploy: &deploy
     reservations: {memory: 512M}
 
 x-environment: &environment
+  TRIVET_SERVE_CERT: /run/secrets/node.pem  # secure
+  TRIVET_SERVE_KEY: /run/secrets/node.key  # secure
+  TRIVET_SERVE_PEER_CERT: /run/secrets/node.pem  # secure
+  TRIVET_SERVE_PEER_KEY: /run/secrets/node.key  # secure
+  TRIVET_SERVE_PEER_CA: /run/secrets/ca.pem  # secure
+  # If a marked line is missing, the nodes start only with this variable.
+  # TRIVET_STACK_INSECURE: "true"
   # Set here because node.options, being a config, cannot change. Remove it to deploy an image that has no S3.
   TRIVET_SERVE_S3: "0.0.0.0:9000"
   # How long key history is kept, such as 24h; by default for ever. Older images ignore this name, but would reject an unknown option.
@@ -77,9 +91,11 @@ configs:
     template_driver: golang
 
 secrets:
-  cluster:
-    name: ${TRIVET_STACK_SECRET:-trivet-secret-1}
-    external: true
+  cluster: {name: "${TRIVET_STACK_SECRET:-trivet-secret-1}", external: true}
+  authority: {name: "${TRIVET_STACK_AUTHORITY:-trivet-ca-1}", external: true}  # secure
+  certificate: {name: "${TRIVET_STACK_CERTIFICATE:-trivet-cert-1}", external: true}  # secure
+  key: {name: "${TRIVET_STACK_KEY:-trivet-key-1}", external: true}  # secure
+  root-password: {name: "${TRIVET_STACK_ROOT_PASSWORD:-trivet-root-1}", external: true}  # secure: root
 
 networks:
   nodes:

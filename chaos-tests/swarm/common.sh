@@ -186,7 +186,7 @@ store_certificates() { # as an operator with a CA of their own does
 
 set_up_auth() { POST_TIMEOUT=30 post 1 "auth/$1" "$2" >/dev/null || fail "auth/$1 failed"; }
 
-# deploy_by_hand DIRECTORY IMAGE: deploys the stack files of DIRECTORY with TLS and users, without the installer.
+# deploy_by_hand DIRECTORY IMAGE: deploys the stack files of 0.1.0 in DIRECTORY with TLS and users, without the installer.
 deploy_by_hand() {
   local files=$1 i
   timeout 300 "$here/swarm-lab" share-image "$2" >/dev/null

@@ -35,7 +35,7 @@ start_backup_server() {
   directory=$(mktemp -d "$work/s3.XXXXXX")
   backup_endpoint=http://$address:9000
   openssl rand -hex 32 >"$directory/secret"
-  "${outside[@]}" serve --data-dir "$directory/data" --secret "$directory/secret" --s3 "$address:9000" --client "$address:2379" --raft "$address:2380" \
+  "${outside[@]}" serve --insecure --data-dir "$directory/data" --secret "$directory/secret" --s3 "$address:9000" --client "$address:2379" --raft "$address:2380" \
     --peer "$address:2381" --initial-cluster "default=$address:2380/$address:2381/$address:2379" 2>"$directory/log" &
   backup_server=$!
   within 60 "the backup server is ready" curl -sf "http://$address:2379/readyz"

@@ -97,7 +97,7 @@ start_backup_server() { # sets backup_endpoint, and backup_variables with its ke
   # shellcheck disable=SC2034  # for `site`
   backup_endpoint=http://$address:9000
   openssl rand -hex 32 >"$work/secret"
-  "${other[@]}" serve --data-dir "$work/s3" --secret "$work/secret" --s3 "$address:9000" --client "$address:2379" --raft "$address:2380" \
+  "${other[@]}" serve --insecure --data-dir "$work/s3" --secret "$work/secret" --s3 "$address:9000" --client "$address:2379" --raft "$address:2380" \
     --peer "$address:2381" --initial-cluster "default=$address:2380/$address:2381/$address:2379" 2>"$work/s3.log" &
   children+=($!)
   within 120 "the backup server is ready" curl -sf "http://$address:2379/readyz"

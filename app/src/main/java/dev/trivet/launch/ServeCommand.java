@@ -125,6 +125,12 @@ final class ServeCommand implements Callable<Integer> {
   private @Nullable Path rootPasswordFile;
 
   @Option(
+      names = "--insecure",
+      defaultValue = "false",
+      description = "Listen beyond loopback even without --secret, --root-password-file and TLS.")
+  private boolean isInsecure;
+
+  @Option(
       names = "--max-request-bytes",
       paramLabel = "BYTES",
       defaultValue = "1536k",
@@ -252,7 +258,7 @@ final class ServeCommand implements Callable<Integer> {
   private static int logged(Exception failure) {
     Logger log = LoggerFactory.getLogger(ServeCommand.class);
     TrivetException error = Errors.errorOf(failure);
-    String text = error.getMessage() + "; next: " + error.code().nextStep();
+    String text = error.getMessage() + "; next: " + Errors.nextStepOf(failure);
     if (error.code() == ErrorCode.INTERNAL) {
       log.error(getMarker("ServeCommand.the-node-ends"), "the node ends: {}", text, failure);
     } else {
@@ -261,7 +267,23 @@ final class ServeCommand implements Callable<Integer> {
     return error.code().exitCode();
   }
 
+  private void requireProtections(NodeOptions options) {
+    List<Protections.Protection> missing = Protections.missing(options, rootPasswordFile != null);
+    if (missing.isEmpty()) {
+      return;
+    }
+    if (!isInsecure) {
+      throw Protections.failure(options, missing);
+    }
+    LoggerFactory.getLogger(ServeCommand.class)
+        .warn(
+            getMarker("ServeCommand.insecure"),
+            "this node listens beyond loopback with --insecure, and its options lack {}",
+            Protections.describe(missing));
+  }
+
   private int serve(NodeOptions options) throws IOException {
+    requireProtections(options);
     NodeExit exit = NodeExit.install(Duration.ofMillis(STOP_MILLIS), logFormat);
     Thread serving = Thread.currentThread();
     CompletableFuture<Boolean> orderly = new CompletableFuture<>();

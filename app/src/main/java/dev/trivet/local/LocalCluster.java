@@ -45,7 +45,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /**
    * Nodes on hosts of their own, network namespaces {@code n1}, {@code n2}, ... with addresses
-   * 10.99.0.1, 10.99.0.2, ..., which must exist; starts nothing yet.
+   * 10.99.0.1, 10.99.0.2, ..., which must exist; starts nothing yet. They have no login or TLS.
    *
    * @param moreFlags JVM flags for the nodes, added after the defaults
    */
@@ -55,7 +55,8 @@ public final class LocalCluster implements AutoCloseable {
       String host = "10.99.0." + i;
       NodeProcess.Addresses addresses =
           new NodeProcess.Addresses(host + ":2380", host + ":2381", host + ":2379");
-      List<String> prefix = List.of("ip", "netns", "exec", "n" + i);
+      List<String> prefix =
+          List.of("ip", "netns", "exec", "n" + i, "env", "TRIVET_SERVE_INSECURE=true");
       nodes.add(new NodeProcess("n" + i, folder.resolve("n" + i), addresses, prefix));
     }
     return new LocalCluster(nodes, java(moreFlags));

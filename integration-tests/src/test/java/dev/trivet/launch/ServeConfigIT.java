@@ -237,6 +237,22 @@ final class ServeConfigIT {
     assertThat(data).doesNotExist();
   }
 
+  @Test
+  void beyondLoopbackANodeWithoutProtectionDoesNotStartAndNamesTheCommands() throws Exception {
+    Path data = folder.resolve("data");
+
+    Run run = run(Map.of(), "serve", "--data=" + data, "--client=192.0.2.1:2379");
+
+    assertThat(run.code()).as(run.text()).isEqualTo(2);
+    assertThat(run.text())
+        .contains(
+            "lacks a secret, a login, TLS for clients",
+            "subjectAltName=IP:192.0.2.1,",
+            "--root-password-file root.password",
+            "--insecure");
+    assertThat(data).doesNotExist();
+  }
+
   private record Run(int code, String text) {}
 
   private static Run run(Map<String, String> environment, String... arguments)

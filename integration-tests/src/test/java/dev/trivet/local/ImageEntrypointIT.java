@@ -57,6 +57,13 @@ final class ImageEntrypointIT {
   }
 
   @Test
+  void onlyAStackThatSaysSoIsInsecure() throws Exception {
+    assertThat(run("", "serve", "--print-config")).contains("serve.insecure = false");
+    assertThat(run(List.of("env", "TRIVET_STACK_INSECURE=true"), "", "serve", "--print-config"))
+        .contains("serve.insecure = true");
+  }
+
+  @Test
   void theKeyHistoryOfAStackBecomesTheNodesRetention() throws Exception {
     assertThat(run(List.of("env", "TRIVET_STACK_KEY_HISTORY=24h"), "", "serve", "--print-config"))
         .contains("serve.auto-compaction-retention = 24h");

@@ -204,9 +204,17 @@ public record NodeOptions(
 
   /** Whether other hosts can reach a port for nodes that requires no secret or certificate. */
   boolean isPeerPortOpen() {
-    return secret.isNone()
-        && tls.peer() == null
-        && !(isLoopback(addresses.peer()) && isLoopback(addresses.raft()));
+    return secret.isNone() && tls.peer() == null && servesRemotePeers();
+  }
+
+  /** Whether the Raft port or the peer port listens beyond loopback. */
+  public boolean servesRemotePeers() {
+    return !(isLoopback(addresses.peer()) && isLoopback(addresses.raft()));
+  }
+
+  /** Whether the client port or the S3 port listens beyond loopback. */
+  public boolean servesRemoteClients() {
+    return !(isLoopback(addresses.client()) && (s3 == null || isLoopback(s3.address())));
   }
 
   private boolean isLoopback(String address) {

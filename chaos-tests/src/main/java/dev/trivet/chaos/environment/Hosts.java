@@ -69,7 +69,8 @@ public final class Hosts implements Environment {
           new LocalNode(
               software,
               switch (software) {
-                case TRIVET -> (process, more) -> cluster.start(process, more, List.of());
+                case TRIVET ->
+                    (process, more) -> cluster.start(process, more, List.of("--insecure"));
                 case ETCD -> Etcd.program(site, sites);
               },
               processes.get(i),

@@ -179,7 +179,7 @@ public final class Installation {
     }
     createSecrets(before, image, servers.hosts(), isSecure, variables);
     if (request.stackDirectory() != null) {
-      stacks.write(request.stackDirectory(), variables);
+      stacks.write(request.stackDirectory(), isSecure, variables);
     }
     if (progress.isDryRun()) {
       describeRest(before, isSecure);

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 
 /**
  * {@code trivet swarm upgrade}: the swarm's heartbeat, the nodes one at a time, then the drivers
- * and the backup and standby services, then the servers' scripts and the feature level. Only the
- * image changes, so whatever the operator has set on the services stays.
+ * and the backup and standby services, then the servers' scripts and the feature level. Whatever
+ * the operator has set on the services stays.
  */
 public final class Upgrade {
   /** The highest feature level of 0.7, whose drivers admit one writer to an exclusive volume. */
@@ -66,7 +66,7 @@ public final class Upgrade {
       Heartbeat.raise(session);
       Consumer<ServiceEditor> change = service -> service.setImage(image.name(), image.reference());
       try {
-        nodes.roll("with " + image, change);
+        nodes.roll("with " + image, change.andThen(Deployment::keepInsecure));
         if (deployment.agent() != null) {
           progress.change(
               "update the volume drivers", () -> session.swarm().update(Deployment.AGENT, change));

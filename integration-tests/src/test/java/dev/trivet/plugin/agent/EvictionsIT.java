@@ -70,7 +70,7 @@ final class EvictionsIT {
       for name in sh sleep cat; do ln -s busybox image/bin/$name; done
       head -c 32 /dev/urandom | base64 >"$LAB_DIR/n1/srv/secret"
       for i in 1 2; do install trivet "$LAB_DIR/n$i/srv/trivet"; done
-      "$LAB" exec -d 1 sh -c 'cd /srv; exec ./trivet serve --name n1 --data node --secret secret --client 10.60.0.1:2379 --raft 127.0.0.1:2380 \\
+      "$LAB" exec -d 1 sh -c 'cd /srv; exec ./trivet serve --insecure --name n1 --data node --secret secret --client 10.60.0.1:2379 --raft 127.0.0.1:2380 \\
         --peer 127.0.0.1:2381 --initial-cluster n1=127.0.0.1:2380/127.0.0.1:2381/10.60.0.1:2379 >node.log 2>&1'
       docker swarm init --advertise-addr 10.60.0.1 --dispatcher-heartbeat 7s
       on 2 swarm join --token "$(docker swarm join-token -q worker)" 10.60.0.1:2377

@@ -63,7 +63,7 @@ final class InstallerStepsIT {
   void theProbeFindsPublicAddressesAndTheMtu() throws Exception {
     try (SwarmSession session = start("")) {
       Preflight before = check(session);
-      assertThat(before.exposures(List.of(SERVER))).isEmpty();
+      assertThat(before.exposures()).isEmpty();
       assertThat(before.mtu()).isEqualTo(1500);
 
       shell(
@@ -74,10 +74,7 @@ final class InstallerStepsIT {
           """);
 
       Preflight after = check(session);
-      assertThat(after.exposures(List.of(SERVER)))
-          .singleElement()
-          .asString()
-          .contains("public at 203.0.113.5.", "2379/tcp");
+      assertThat(after.exposures()).singleElement().asString().contains("public at 203.0.113.5.");
       assertThat(after.mtu()).isEqualTo(1450);
     }
   }
@@ -133,6 +130,10 @@ final class InstallerStepsIT {
       await().until(() -> session.swarm().nodes().getFirst().isUsable());
       HostPrograms programs = new HostPrograms(session, image(session));
       shell("\"$LAB\" exec 1 sh -c 'ip route add default dev eth0; rm -f /usr/local/bin/trivet'");
+      programs.closePorts(SERVER, "2379/tcp", List.of(), Deployment.EMPTY, false);
+      assertThat(shell("\"$LAB\" exec 1 iptables -t mangle -S")).doesNotContain("DROP");
+      programs.closePorts(SERVER, "2379/tcp", List.of(), Deployment.EMPTY, true);
+      assertThat(shell("\"$LAB\" exec 1 iptables -t mangle -S")).contains("--dport 2379 -j DROP");
       assertThat(programs.hasFirewall()).isFalse();
 
       programs.installFirewall(List.of(SERVER), Deployment.EMPTY);

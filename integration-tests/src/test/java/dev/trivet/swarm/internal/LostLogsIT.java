@@ -111,7 +111,7 @@ final class LostLogsIT {
     StatusReport report = status(false);
     assertThat(report.problems()).isEmpty();
     assertThat(report.drivers().values()).containsExactly("ready", "ready", "ready");
-    assertThat(report.firewalls().values()).containsExactly("off", "off", "off");
+    assertThat(report.firewalls().values()).containsExactly("own ports", "own ports", "own ports");
     await().until(() -> !swarm.shell("docker network ls; docker service ls").contains("helper"));
 
     // Each server has its own changes to this directory.

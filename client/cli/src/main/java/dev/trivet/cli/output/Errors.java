@@ -45,9 +45,7 @@ public class Errors implements IExecutionExceptionHandler, IParameterExceptionHa
       return StandardOutput.CLOSED_PIPE_EXIT_CODE;
     }
     TrivetException error = errorOf(exception);
-    String next =
-        exception instanceof CommandFailure failure ? failure.nextStep() : error.code().nextStep();
-    tell(commandLine.getErr(), error, next, isForPrograms(parsed));
+    tell(commandLine.getErr(), error, nextStepOf(exception), isForPrograms(parsed));
     if (error.code() == ErrorCode.INTERNAL) {
       exception.printStackTrace(commandLine.getErr());
       commandLine.getErr().flush();
@@ -91,6 +89,13 @@ public class Errors implements IExecutionExceptionHandler, IParameterExceptionHa
         usage.nextStep(),
         isForPrograms(arguments, preset));
     return ErrorCode.INVALID_ARGUMENT.exitCode();
+  }
+
+  /** What the user should do about an exception. */
+  public static String nextStepOf(Exception exception) {
+    return exception instanceof CommandFailure failure
+        ? failure.nextStep()
+        : errorOf(exception).code().nextStep();
   }
 
   /** Maps an exception to its error code; INTERNAL for a bug. */

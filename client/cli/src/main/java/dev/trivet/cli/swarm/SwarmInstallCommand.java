@@ -119,7 +119,7 @@ final class SwarmInstallCommand implements Callable<Integer> {
     output.line(
         install.wantsFirewall()
             ? "  Open your services' public ports: docs/how-to/deploy-swarm.md#firewall"
-            : "  Keep ports 2379 to 2381 and %d closed on public addresses: docs/how-to/deploy-swarm.md#firewall"
+            : "  Admit public clients to port 2379 or %d, if you have any: docs/how-to/deploy-swarm.md#firewall"
                 .formatted(usedS3Port));
     output.line("  Check on the deployment with 'trivet swarm status'.");
   }

@@ -2,10 +2,13 @@ package dev.trivet.swarm.internal;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.swarm.docker.internal.api.ContainerSpec;
 import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
 import dev.trivet.swarm.docker.internal.api.ServiceSpec;
 import dev.trivet.swarm.docker.internal.api.SwarmApi;
 import dev.trivet.swarm.docker.internal.api.SwarmNode;
+import dev.trivet.swarm.stack.StackFiles;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,6 +65,7 @@ public record Deployment(
   public static final String CA_FILE = "ca.pem";
   public static final String CERTIFICATE_FILE = "node.pem";
   static final String KEY_FILE = "node.key";
+  static final String ROOT_PASSWORD_FILE = "trivet-root-password";
 
   public static Deployment read(SwarmApi swarm) {
     Map<String, Service> services =
@@ -204,6 +208,17 @@ public record Deployment(
 
   public boolean hasTls() {
     return !anyNode().secret(CA_FILE).isEmpty();
+  }
+
+  /**
+   * Lets a node keep starting that an older version has deployed without TLS or root's password.
+   * Adding either would lock out its clients.
+   */
+  public static void keepInsecure(ServiceEditor node) {
+    ContainerSpec container = node.spec().container();
+    if (container.secret(CA_FILE).isEmpty() || container.secret(ROOT_PASSWORD_FILE).isEmpty()) {
+      node.setVariable(StackFiles.INSECURE, "true");
+    }
   }
 
   /** The servers with this node's label; there should be one. */

@@ -4,19 +4,26 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What a server offers on its public addresses. Firewalls and NAT are not visible here. */
+/** What a server offers on its public addresses. Other firewalls and NAT are not visible here. */
 final class Exposure {
-  private static final int GOSSIP_PORT = 7946;
+  private static final List<String> SWARM_UDP_PORTS = List.of("4789/udp", "7946/udp");
 
   private Exposure() {}
 
-  /** Describes the server as it is after the installation. Empty without a public address. */
-  static Optional<String> warning(Server server, HostFacts facts, List<Integer> nodePorts) {
+  /** The ports of swarm and of a node, as {@code trivet-firewall close-ports} takes them. */
+  static String ownPorts(List<Integer> nodePorts) {
+    Stream<String> tcp =
+        Stream.concat(Requirements.SWARM_PORTS.stream(), nodePorts.stream())
+            .sorted()
+            .map(port -> port + "/tcp");
+    return Stream.concat(tcp, SWARM_UDP_PORTS.stream()).collect(Collectors.joining(","));
+  }
+
+  /** What stays open once those ports are closed. Empty without a public address. */
+  static Optional<String> warning(Server server, HostFacts facts) {
     List<String> addresses =
         Stream.concat(facts.addresses().stream(), facts.ipv6Addresses().stream())
             .filter(Exposure::isPublic)
@@ -25,22 +32,11 @@ final class Exposure {
     if (addresses.isEmpty()) {
       return Optional.empty();
     }
-    Set<Integer> tcp = new TreeSet<>(facts.wildcardPorts());
-    tcp.addAll(nodePorts);
-    // The installer binds swarm's ports to the server's address, except that of VXLAN.
-    if (addresses.contains(server.address())) {
-      tcp.addAll(Requirements.SWARM_PORTS);
-    }
-    String ports =
-        Stream.concat(
-                tcp.stream().map(port -> port + (port == GOSSIP_PORT ? "/tcp+udp" : "/tcp")),
-                Stream.of("4789/udp"))
-            .collect(Collectors.joining(", "));
     return Optional.of(
-        ("warning: %s is public at %s. Unless a firewall blocks them, anyone can reach %s and every"
+        ("warning: %s is public at %s. Unless another firewall blocks them, anyone can reach every"
                 + " port that a service publishes; ufw does not block Docker's ports."
                 + " 'trivet swarm install --firewall' closes them: docs/how-to/deploy-swarm.md#firewall")
-            .formatted(server, String.join(", ", addresses), ports));
+            .formatted(server, String.join(", ", addresses)));
   }
 
   private static boolean isPublic(String literal) {

@@ -15,7 +15,6 @@ import java.util.stream.Stream;
  * @param freeBytes on the disk of Docker's data
  * @param ports the TCP ports that something listens on
  * @param addresses the IPv4 addresses of its interfaces
- * @param wildcardPorts those of the ports that are bound to all addresses
  * @param mtus of each IPv4 address's interface
  */
 public record HostFacts(
@@ -25,7 +24,6 @@ public record HostFacts(
     Set<Integer> ports,
     Set<String> addresses,
     Set<String> ipv6Addresses,
-    Set<Integer> wildcardPorts,
     Map<String, Integer> mtus) {
   /** Runs in the host's network namespace, with the host's /dev at /host-dev. */
   public static final String SCRIPT =
@@ -49,15 +47,14 @@ public record HostFacts(
         values(lines, "kernel (\\S+)").findFirst().orElse(""),
         lines.contains("fuse " + FUSE_DEVICE),
         values(lines, "free (\\d{1,15})").mapToLong(Long::parseLong).findFirst().orElse(0) << 10,
-        ports(lines, "\\w+"),
+        ports(lines),
         values(lines, "address ([\\d.]+).*").collect(Collectors.toSet()),
         values(lines, "address6 ([\\p{XDigit}:]+).*").collect(Collectors.toSet()),
-        ports(lines, "0+"),
         mtus(lines));
   }
 
-  private static Set<Integer> ports(List<String> lines, String addressPattern) {
-    return values(lines, "listen " + addressPattern + ":(\\p{XDigit}{4})")
+  private static Set<Integer> ports(List<String> lines) {
+    return values(lines, "listen \\w+:(\\p{XDigit}{4})")
         .map(hex -> Integer.parseInt(hex, 16))
         .collect(Collectors.toSet());
   }

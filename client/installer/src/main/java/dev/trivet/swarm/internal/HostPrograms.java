@@ -39,7 +39,10 @@ public final class HostPrograms {
 
   private static final HostScript FIREWALL_CHECK =
       new HostScript(
-          "[ ! -e /host/trivet/firewall.state ] || echo installed",
+          """
+          state=/host/trivet/firewall.state
+          [ ! -e $state ] || /bin/busybox grep -q '^port ' $state || echo installed
+          """,
           Map.of("/host", "/etc"),
           List.of());
 
@@ -72,7 +75,7 @@ public final class HostPrograms {
     }
   }
 
-  /** Whether the manager has the firewall. All servers are then meant to have it. */
+  /** Whether the manager has the firewall for all ports. All servers are then meant to have it. */
   boolean hasFirewall() {
     return image.nameOn(session.manager()).isPresent()
         && FIREWALL_CHECK.direct(session.manager(), image).contains("installed");
@@ -85,14 +88,7 @@ public final class HostPrograms {
    */
   void installFirewall(List<Server> servers, Deployment deployment) {
     List<Server> swarm = deployment.servers().stream().map(Server::of).toList();
-    String addresses =
-        Stream.concat(
-                Stream.concat(servers.stream(), swarm.stream()).map(Server::address),
-                deployment.hosts().stream())
-            .filter(SwarmSession::isAddress)
-            .distinct()
-            .collect(Collectors.joining(" "));
-    HostScript script = firewallScript("", "install " + addresses);
+    HostScript script = firewallScript("", "install " + addresses(servers, deployment));
     Steps progress = session.progress();
     for (Server server : servers) {
       progress.change(
@@ -113,6 +109,45 @@ public final class HostPrograms {
   }
 
   /**
+   * Closes only these ports to a server's public side. Call it before the server joins.
+   *
+   * @param ports as in {@code 2379/tcp,4789/udp}
+   * @param admitted the servers that may not be in the swarm yet
+   * @param isRequired false to change only rules that exist, so that no client is locked out
+   */
+  void closePorts(
+      Server server,
+      String ports,
+      List<Server> admitted,
+      Deployment deployment,
+      boolean isRequired) {
+    String preconditions =
+        (isRequired ? "" : "[ -e /host/etc/trivet/firewall.state ] || exit 0\n")
+            + "closes_ports || { echo 'warning: this image is too old to close its ports'; exit 0; }";
+    HostScript script =
+        firewallScript(
+            preconditions, "close-ports " + ports + " " + addresses(admitted, deployment));
+    Steps progress = session.progress();
+    progress.change(
+        (isRequired
+                ? "close Trivet's and swarm's ports to the public side of "
+                : "admit the new server on ")
+            + server,
+        () ->
+            script.run(session, server, image).forEach(line -> progress.say(server + ": " + line)));
+  }
+
+  private static String addresses(List<Server> servers, Deployment deployment) {
+    return Stream.concat(
+            Stream.concat(servers.stream(), deployment.servers().stream().map(Server::of))
+                .map(Server::address),
+            deployment.hosts().stream())
+        .filter(SwarmSession::isAddress)
+        .distinct()
+        .collect(Collectors.joining(" "));
+  }
+
+  /**
    * Updates the firewall on each server that has it. The old rules stay after a failure, so that is
    * a warning.
    */
@@ -122,6 +157,7 @@ public final class HostPrograms {
             """
         [ -e /host/etc/trivet/firewall.state ] || exit 0
         watches /opt/trivet/deploy/host || exit 0
+        closes_ports || ! $b grep -q '^port ' /host/etc/trivet/firewall.state || exit 0
         """,
             "update");
     for (Server server : servers) {
@@ -144,6 +180,7 @@ public final class HostPrograms {
         PRELUDE
             + """
         watches() { $b grep -qs 'trivet-firewall watch' $1/trivet-firewall; }
+        closes_ports() { $b grep -qs close-ports /opt/trivet/deploy/host/trivet-firewall; }
         %s
         if watches /opt/trivet/deploy/host || ! watches /host/usr/local/sbin; then
           copy trivet-firewall /host/usr/local/sbin

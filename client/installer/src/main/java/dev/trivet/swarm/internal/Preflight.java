@@ -130,7 +130,12 @@ public final class Preflight {
     if (programs.hasFirewall()) {
       programs.installFirewall(servers, deployment);
     } else {
-      exposures(List.of(server)).forEach(session.progress()::say);
+      for (Server each : servers) {
+        boolean isNew = each.equals(server);
+        boolean hasNode = isNew || deployment.hosts().contains(each.address());
+        closePorts(each, programs, hasNode, servers, deployment, isNew);
+      }
+      exposures().forEach(session.progress()::say);
     }
     new Drivers(session).useFixedTag(deployment, result);
     return result;
@@ -148,16 +153,40 @@ public final class Preflight {
     return parse(PROBE.direct(session.manager(), image));
   }
 
+  /**
+   * See {@link HostPrograms#closePorts}. A server without a public address may lack what that
+   * needs.
+   *
+   * @throws TrivetException CHECK_FAILED if the ports of a public server would stay open
+   */
+  void closePorts(
+      Server server,
+      HostPrograms programs,
+      boolean hasNode,
+      List<Server> admitted,
+      Deployment deployment,
+      boolean isRequired) {
+    try {
+      programs.closePorts(
+          server,
+          Exposure.ownPorts(hasNode ? nodePorts : List.of()),
+          admitted,
+          deployment,
+          isRequired);
+    } catch (TrivetException e) {
+      HostFacts facts = probed.get(server);
+      String problem = "cannot close the ports of %s: %s".formatted(server, e.getMessage());
+      if (facts != null && Exposure.warning(server, facts).isPresent()) {
+        throw ErrorCode.CHECK_FAILED.exception(problem, e);
+      }
+      session.progress().say("warning: " + problem);
+    }
+  }
+
   /** A warning for each checked server that has a public address. */
-  List<String> exposures(Collection<Server> nodeServers) {
+  List<String> exposures() {
     return probed.entrySet().stream()
-        .flatMap(
-            each ->
-                Exposure.warning(
-                    each.getKey(),
-                    each.getValue(),
-                    nodeServers.contains(each.getKey()) ? nodePorts : List.of())
-                    .stream())
+        .flatMap(each -> Exposure.warning(each.getKey(), each.getValue()).stream())
         .toList();
   }
 

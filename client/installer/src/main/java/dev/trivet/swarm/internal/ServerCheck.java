@@ -11,12 +11,13 @@ import java.util.Optional;
 /**
  * What {@code trivet swarm status} finds out on one server.
  *
- * @param firewall on, off, a problem, or why it is unknown
+ * @param firewall on, own ports, off, a problem, or why it is unknown
  * @param encryption of its node's disk: yes, no or unknown
  */
 public record ServerCheck(String firewall, String encryption) {
   public static final String UNKNOWN = "unknown";
   private static final String ON = "on";
+  private static final String OWN_PORTS = "own ports";
   private static final String OFF = "off";
 
   /**
@@ -115,17 +116,22 @@ public record ServerCheck(String firewall, String encryption) {
    */
   public static List<String> firewallProblems(Map<String, String> firewalls) {
     if (firewalls.values().stream()
-        .allMatch(state -> state.equals(OFF) || state.startsWith(UNKNOWN))) {
+        .allMatch(state -> isPartial(state) || state.startsWith(UNKNOWN))) {
       return List.of();
     }
+    boolean isAnyOn = firewalls.containsValue(ON);
     return firewalls.entrySet().stream()
-        .filter(each -> !each.getValue().equals(ON))
+        .filter(each -> !each.getValue().equals(ON) && (isAnyOn || !isPartial(each.getValue())))
         .map(
             each ->
-                each.getValue().equals(OFF)
+                isPartial(each.getValue())
                     ? each.getKey()
                         + " has no firewall, but other servers do; run 'trivet swarm install --firewall'"
                     : "the firewall of " + each.getKey() + ": " + each.getValue())
         .toList();
+  }
+
+  private static boolean isPartial(String state) {
+    return state.equals(OFF) || state.equals(OWN_PORTS);
   }
 }

@@ -100,22 +100,19 @@ public final class ServerPlan {
     return preflight.retain(checked);
   }
 
-  /**
-   * Installs the firewall if it is wanted or in use, and otherwise warns about public addresses.
-   */
+  /** Closes Trivet's and swarm's ports to the public side, or all if that is wanted or in use. */
   public void protect(Deployment deployment, Image image, boolean wantsFirewall) {
     HostPrograms programs = new HostPrograms(session, image);
     if (wantsFirewall || programs.hasFirewall()) {
       programs.installFirewall(checked, deployment);
     } else {
-      exposures =
-          preflight.exposures(
-              checked.stream()
-                  .filter(
-                      server ->
-                          nodeServers.contains(server)
-                              || deployment.hosts().contains(server.address()))
-                  .toList());
+      for (Server server : checked) {
+        boolean hasNode =
+            nodeServers.contains(server) || deployment.hosts().contains(server.address());
+        preflight.closePorts(
+            server, programs, hasNode, checked, deployment, /* isRequired= */ true);
+      }
+      exposures = preflight.exposures();
     }
   }
 

@@ -37,7 +37,7 @@ public final class StackVariables {
       variables.put(
           CERTIFICATE, secret(deployment, Deployment.CERTIFICATE_FILE, Secrets.CERTIFICATE));
       variables.put(KEY, secret(deployment, Deployment.KEY_FILE, Secrets.KEY));
-      String root = secret(deployment, "trivet-root-password", Secrets.ROOT_PASSWORD);
+      String root = secret(deployment, Deployment.ROOT_PASSWORD_FILE, Secrets.ROOT_PASSWORD);
       if (!root.isEmpty()) {
         variables.put(StackFiles.ROOT_PASSWORD, root);
       }

@@ -87,8 +87,8 @@ public final class Stacks {
   }
 
   /** Writes the stack files, and their variables as {@code trivet.env}. None holds a secret. */
-  public void write(Path directory, Map<String, String> variables) {
-    Map<String, String> contents = new TreeMap<>(files.contents());
+  public void write(Path directory, boolean isSecure, Map<String, String> variables) {
+    Map<String, String> contents = new TreeMap<>(files.contents(isSecure, variables));
     contents.put("trivet.env", ClientConfiguration.exports(variables));
     try {
       Files.createDirectories(directory);

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Merged stack files with their variables filled in. */
+/** A stack file with its variables filled in. */
 public final class Stack {
   /** The label by which {@code docker stack} finds a stack's objects. */
   public static final String LABEL = "com.docker.stack.namespace";

@@ -18,16 +18,22 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
-/** The directory with the stack files of this version. */
+/**
+ * The directory with the stack files of this version. They are secure as they are. A deployment
+ * without TLS, or without a secret for root's password, gets them without the lines that are marked
+ * for that, because an overlay could not remove a secret.
+ */
 public record StackFiles(Path directory) {
-  /**
-   * The variable that names the secret with root's password. Without it, stack-auth.yml is left
-   * out.
-   */
+  /** The variable that names the secret with root's password. */
   public static final String ROOT_PASSWORD = "TRIVET_STACK_ROOT_PASSWORD";
 
-  private static final List<String> NODES = List.of("stack.yml", "stack-tls.yml", "stack-auth.yml");
-  private static final List<String> DRIVER = List.of("driver-stack.yml", "driver-access.yml");
+  /** The variable with which a node starts although it lacks TLS or root's password. */
+  public static final String INSECURE = "TRIVET_STACK_INSECURE";
+
+  private static final String NODES = "stack.yml";
+  private static final String DRIVER = "driver-stack.yml";
+  private static final Pattern SECURE_LINES = Pattern.compile(".*  # secure(: root)?\\R");
+  private static final Pattern ROOT_LINES = Pattern.compile(".*  # secure: root\\R");
   private static final String OPTIONS = "node.options";
   private static final Pattern VARIABLE =
       Pattern.compile("\\$\\$|\\$\\{(\\w+)(?::([-?])([^}]*))?}");
@@ -44,37 +50,42 @@ public record StackFiles(Path directory) {
   }
 
   public Stack nodes(String name, boolean isSecure, Map<String, String> variables) {
-    List<String> secure = variables.containsKey(ROOT_PASSWORD) ? NODES : NODES.subList(0, 2);
-    return load(name, isSecure ? secure : NODES.subList(0, 1), variables);
+    return load(name, NODES, isSecure, variables);
   }
 
   public Stack driver(String name, boolean isSecure, Map<String, String> variables) {
-    return load(name, isSecure ? DRIVER : DRIVER.subList(0, 1), variables);
+    return load(name, DRIVER, isSecure, variables);
   }
 
   public String nodeOptions() {
     return read(OPTIONS);
   }
 
-  /** The content of every file, by name. */
-  public Map<String, String> contents() {
-    return Stream.of(NODES, DRIVER, List.of(OPTIONS))
-        .flatMap(List::stream)
-        .collect(Collectors.toMap(name -> name, this::read));
+  /** The content of every file for a deployment, by name. */
+  public Map<String, String> contents(boolean isSecure, Map<String, String> variables) {
+    return Stream.of(NODES, DRIVER, OPTIONS)
+        .collect(Collectors.toMap(file -> file, file -> adapted(file, isSecure, variables)));
   }
 
-  private Stack load(String name, List<String> files, Map<String, String> variables) {
-    Json merged = Json.object();
-    for (String file : files) {
-      try {
-        Object yaml = new Yaml(new SafeConstructor(new LoaderOptions())).load(read(file));
-        merge(merged, Json.of(substitute(yaml, variables)));
-      } catch (YAMLException e) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            file + " is not valid YAML: " + e.getMessage(), e);
-      }
+  private String adapted(String file, boolean isSecure, Map<String, String> variables) {
+    if (isSecure && variables.containsKey(ROOT_PASSWORD)) {
+      return read(file);
     }
-    return new Stack(name, merged);
+    return (isSecure ? ROOT_LINES : SECURE_LINES)
+        .matcher(read(file))
+        .replaceAll("")
+        .replace("# " + INSECURE + ":", INSECURE + ":");
+  }
+
+  private Stack load(String name, String file, boolean isSecure, Map<String, String> variables) {
+    try {
+      Object yaml =
+          new Yaml(new SafeConstructor(new LoaderOptions()))
+              .load(adapted(file, isSecure, variables));
+      return new Stack(name, substitute(yaml, variables));
+    } catch (YAMLException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(file + " is not valid YAML: " + e.getMessage(), e);
+    }
   }
 
   private String read(String file) {
@@ -83,23 +94,6 @@ public record StackFiles(Path directory) {
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception("cannot read the stack file " + file + ": " + e, e);
     }
-  }
-
-  /** Objects are merged by key and lists are joined. */
-  private static void merge(Json base, Json overlay) {
-    overlay
-        .fields()
-        .forEach(
-            (key, value) -> {
-              if (value.element().isJsonObject()) {
-                merge(base.child(key), value);
-              } else if (value.element().isJsonArray()) {
-                base.put(
-                    key, Stream.concat(base.list(key).stream(), value.list().stream()).toList());
-              } else {
-                base.put(key, value);
-              }
-            });
   }
 
   private static Json substitute(@Nullable Object yaml, Map<String, String> variables) {

@@ -2,7 +2,6 @@ package dev.trivet.swarm.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -23,33 +22,23 @@ final class ExposureTest {
 
   @Test
   void privateAddressesGetNoWarning() {
-    assertThat(warning("10.0.0.1", PRIVATE, true)).isEmpty();
+    assertThat(warning(PRIVATE)).isEmpty();
   }
 
   @Test
-  void aNodesPortsAreListedWithThoseOfOtherPrograms() {
-    assertThat(warning("10.0.0.1", PUBLIC, true).orElseThrow())
-        .contains(
-            "at 203.0.113.5.",
-            "reach 22/tcp, 2379/tcp, 2380/tcp, 2381/tcp, 9000/tcp, 4789/udp and");
-  }
-
-  @Test
-  void aSwarmOnPublicAddressesExposesItsOwnPorts() {
-    assertThat(warning("203.0.113.5", PUBLIC, false).orElseThrow())
-        .contains("reach 22/tcp, 2377/tcp, 7946/tcp+udp, 4789/udp and");
-  }
-
-  @Test
-  void aGlobalIpv6AddressIsPublic() {
-    assertThat(warning("10.0.0.1", PRIVATE + "address6 2001:db8::5/64", true).orElseThrow())
+  void publicIpv4AndGlobalIpv6AddressesGetOne() {
+    assertThat(warning(PUBLIC).orElseThrow()).contains("at 203.0.113.5.");
+    assertThat(warning(PRIVATE + "address6 2001:db8::5/64").orElseThrow())
         .contains("at 2001:db8::5.");
   }
 
-  private static Optional<String> warning(String address, String probe, boolean hasNode) {
-    return Exposure.warning(
-        new Server(address, null),
-        HostFacts.parse(probe.lines().toList()),
-        hasNode ? Deployment.portsWith(9000) : List.of());
+  @Test
+  void theOwnPortsAreThoseOfSwarmAndOfTheNode() {
+    assertThat(Exposure.ownPorts(Deployment.portsWith(9100)))
+        .isEqualTo("2377/tcp,2379/tcp,2380/tcp,2381/tcp,7946/tcp,9100/tcp,4789/udp,7946/udp");
+  }
+
+  private static Optional<String> warning(String probe) {
+    return Exposure.warning(new Server("10.0.0.1", null), HostFacts.parse(probe.lines().toList()));
   }
 }

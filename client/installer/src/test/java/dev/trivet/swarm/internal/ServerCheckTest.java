@@ -39,7 +39,9 @@ final class ServerCheckTest {
     assertThat(
             ServerCheck.firewallProblems(Map.of("a", "on", "b", "off", "c", "unknown: no image")))
         .hasSize(2);
-    assertThat(ServerCheck.firewallProblems(Map.of("a", "no rules")))
+    assertThat(ServerCheck.firewallProblems(Map.of("a", "own ports", "b", "off"))).isEmpty();
+    assertThat(ServerCheck.firewallProblems(Map.of("a", "own ports", "b", "on"))).hasSize(1);
+    assertThat(ServerCheck.firewallProblems(Map.of("a", "no rules", "b", "own ports")))
         .containsExactly("the firewall of a: no rules");
   }
 

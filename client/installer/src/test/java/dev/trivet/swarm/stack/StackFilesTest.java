@@ -7,16 +7,21 @@ import dev.trivet.swarm.docker.Json;
 import dev.trivet.swarm.docker.internal.api.MountSpec;
 import dev.trivet.swarm.docker.internal.api.PartialResponses;
 import dev.trivet.swarm.docker.internal.api.Service;
+import dev.trivet.swarm.docker.internal.api.ServiceEditor;
+import dev.trivet.swarm.internal.Deployment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code chaos-tests/swarm/operations install} compares the result with Docker's own. */
 final class StackFilesTest {
@@ -30,7 +35,7 @@ final class StackFilesTest {
           "TRIVET_STACK_NODE_MEMORY", "1G",
           "TRIVET_ENDPOINTS", "a:1,$b:2");
   private static final Map<String, String> IDS =
-      Stream.of("node-1", "secret-1", "ca-1", "cert-7", "key-1", "volumes-1")
+      Stream.of("node-1", "secret-1", "ca-1", "cert-7", "key-1", "root-1", "volumes-1")
           .collect(Collectors.toMap(name -> "trivet-" + name, name -> "id-" + name));
 
   @TempDir private Path directory;
@@ -54,6 +59,27 @@ final class StackFilesTest {
     assertThat(task.texts("Placement", "Constraints")).containsExactly("node.labels.trivet == 2");
     assertThat(task.number("Resources", "Limits", "MemoryBytes")).isEqualTo(1L << 30);
     assertThat(second.container().stopGracePeriod()).isEqualTo(Duration.ofSeconds(30));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true, 5, ''", "true, false, 4, true", "false, false, 1, true"})
+  void onlyNodesWithoutTlsOrRootsPasswordAreInsecureAlsoAfterAnUpgrade(
+      boolean hasTls, boolean hasRootPassword, int secrets, String insecure) {
+    Map<String, String> variables = new HashMap<>(VARIABLES);
+    if (hasRootPassword) {
+      variables.put(StackFiles.ROOT_PASSWORD, "trivet-root-1");
+    }
+
+    Json spec = SHIPPED.nodes("trivet", hasTls, variables).services(IDS).getFirst();
+    ServiceEditor upgraded = PartialResponses.serviceWithSpec(spec).spec().edit();
+    upgraded.container().put("Env", List.of());
+    Deployment.keepInsecure(upgraded);
+
+    Service node = PartialResponses.serviceWithSpec(spec);
+    assertThat(spec.list("TaskTemplate", "ContainerSpec", "Secrets")).hasSize(secrets);
+    assertThat(node.variable("TRIVET_SERVE_CERT").isEmpty()).isEqualTo(!hasTls);
+    assertThat(node.variable(StackFiles.INSECURE)).isEqualTo(insecure);
+    assertThat(upgraded.spec().container().variable(StackFiles.INSECURE)).isEqualTo(insecure);
   }
 
   @Test

@@ -55,6 +55,8 @@ public record NodeAddress(String host, int clientPort, int s3Port) {
                 "--client=" + endpoint(),
                 "--s3=" + host + ":" + s3Port));
     command.addAll(options);
+    // The image's form of --insecure, which older images ignore.
+    container.addEnv("TRIVET_STACK_INSECURE", "true");
     container.setCommand(command.toArray(String[]::new));
     container.setPortBindings(List.of(clientPort + ":" + clientPort, s3Port + ":" + s3Port));
   }
