@@ -2,7 +2,9 @@ package dev.trivet.replicate.ratis;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.common.base.Throwables;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.store.Folders;
 import dev.trivet.store.internal.checksum.RecordChecksum;
 import java.io.IOException;
@@ -14,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.OptionalInt;
+import org.apache.ratis.io.CorruptedFileException;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +66,7 @@ public final class TornTail {
    * left entries in the page cache only, and Ratis treats whatever it reads as durable.
    *
    * @param applied the store's applied index; entries up to it were committed
-   * @throws dev.trivet.errors.TrivetException DATA_CORRUPT for damage that a crash cannot explain
+   * @throws TrivetException DATA_CORRUPT for damage that a crash cannot explain
    */
   public static void cut(Path dataFolder, long applied) throws IOException {
     for (Path folder : RaftFiles.logs(dataFolder)) {
@@ -78,6 +82,15 @@ public final class TornTail {
         SyncMark.set(folder, last);
       }
     }
+  }
+
+  /** The error to report for a failed start of Ratis, which checks the closed segments itself. */
+  public static RuntimeException explain(RuntimeException failure) {
+    Throwable cause = Throwables.getRootCause(failure);
+    if (cause instanceof ChecksumException || cause instanceof CorruptedFileException) {
+      return ErrorCode.DATA_CORRUPT.exception("a segment of the log is damaged" + REMEDY, failure);
+    }
+    return cause instanceof TrivetException rejection ? rejection : failure;
   }
 
   /** Returns the index of the last entry that stays. */

@@ -1,7 +1,5 @@
 package dev.trivet.replicate.server;
 
-import com.google.common.base.Throwables;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaObservers;
@@ -88,9 +86,7 @@ record StartedRaft(
     try {
       server.start();
     } catch (CompletionException e) {
-      // The state machine rejects a log on one of Ratis's threads.
-      Throwables.throwIfInstanceOf(Throwables.getRootCause(e), TrivetException.class);
-      throw e;
+      throw TornTail.explain(e);
     }
     RaftServer.Division division = server.getDivision(group.getGroupId());
     ReplayedSegments.release(division, lastClosed);

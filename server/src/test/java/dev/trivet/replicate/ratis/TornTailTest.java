@@ -26,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log that Ratis wrote, as a crash or a bad disk leaves it. */
 @Tag("system")
@@ -109,13 +111,21 @@ final class TornTailTest {
     mustRefuse(padded(shorter));
   }
 
-  @Test
-  void aNodeWhoseOpenSegmentIsMissingDoesNotStart() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNodeWithAMissingSegmentOrABlankSectorInAClosedOneDoesNotStart(boolean isMissing)
+      throws Exception {
     try (Cluster cluster = Cluster.of(1, folder.resolve("again"), Cluster.PACE)) {
       Node node = cluster.leader();
-      var _ = Cluster.get(node.replica.propose(command(1, "acknowledged")));
+      var _ = Cluster.get(node.replica.propose(command(1, "x".repeat(4 * SECTOR))));
       cluster.stop(node);
-      Files.delete(openSegment(cluster.folderOf(node.self)));
+      Path open = openSegment(cluster.folderOf(node.self));
+      byte[] bytes = Files.readAllBytes(open);
+      Files.delete(open);
+      if (!isMissing) {
+        Arrays.fill(bytes, 2 * SECTOR, 3 * SECTOR, (byte) 0);
+        Files.write(open.resolveSibling("log_0-" + SyncMark.read(open.resolveSibling("."))), bytes);
+      }
 
       assertThatThrownBy(() -> cluster.start(node.self))
           .isInstanceOfSatisfying(
