@@ -1,6 +1,6 @@
 # A Docker registry that keeps its images in Trivet's S3. Each of the three servers reaches it as 127.0.0.1:5000. See docs/how-to/examples.md
-#   trivet user add registry --no-password && trivet blob mb registry && trivet blob chown registry registry
-#   export $(trivet access-key create registry) TRIVET_STACK_HOST_1=10.0.0.1 TRIVET_STACK_HOST_2=10.0.0.2 TRIVET_STACK_HOST_3=10.0.0.3
+#   trivet bucket create registry
+#   export $(trivet access-key create --bucket registry) TRIVET_STACK_HOST_1=10.0.0.1 TRIVET_STACK_HOST_2=10.0.0.2 TRIVET_STACK_HOST_3=10.0.0.3
 #   docker stack deploy -c deploy/examples/registry.yml registry
 #   docker tag app 127.0.0.1:5000/app && docker push 127.0.0.1:5000/app
 # A registry takes one S3 address, so each uses the node on its own server and does not depend on another server.

@@ -21,6 +21,8 @@ containers:
         {{- range untilStep 3 (include "trivet.replicas" . | int) 1 }}
         until trivet cluster add --storage {{ $.Release.Name }}-{{ . }}; do /bin/busybox sleep 3; done
         {{- end }}
+        # The role is built in only once an upgrade from 0.6.0 is finalized.
+        until trivet user grant-role "$DRIVER_USER" volume-creator; do trivet role add volume-creator || /bin/busybox sleep 3; done
     env:
       - {name: DRIVER_USER, value: {{ quote .Values.auth.driverUser }}}
       {{- include "trivet.clientEnv" (list . "root" "root-password") | nindent 6 }}

@@ -70,6 +70,7 @@ final class ApplicationVerdictTest {
     SecureConsole.addUser(client, "root");
     SecureConsole.addUser(client, "alice");
     client.access().grantRole("root", "root");
+    client.access().grantRole("alice", "bucket-creator");
     client.access().enable();
     try (TrivetClient root = connect().user("root", SecureCluster.PASSWORD).connect();
         WebhookReceiver receiver = new WebhookReceiver();

@@ -233,6 +233,16 @@ final class ConsoleBucketsIT {
     assertThat(user.texts("main button")).isEmpty();
 
     console.as("root").open("bucket-settings?name=site");
+    user.sees("user reader", "role readers");
+    user.click("Create access key");
+    user.fill("Expires", "After 90");
+    user.click("Create");
+    String id = user.valueOf("Access key ID");
+    user.submit("Done");
+    user.sees("key " + id);
+    assertThat(root.access().accessKeys("root"))
+        .anyMatch(key -> key.getBucket().equals("site") && key.getExpiresMillis() > 0);
+
     user.click("Remove policy");
     user.confirm("site", "Remove");
     user.click("Delete rule");

@@ -39,8 +39,14 @@ final class AuthEnableIT {
       assertThat(enable.err())
           .contains(
               ofRoot + " of user root\n",
-              ofFutureUser + " of user later (works once that user is added)\n",
-              "trivet access-key rm ID");
+              ofFutureUser + " of user later\n",
+              "trivet access-key confirm ID");
+      succeed(endpoint, "access-key confirm --user root:p " + ofRoot);
+      assertThat(succeed(endpoint, "access-key ls --user root:p").out().lines())
+          .filteredOn(line -> line.contains("unconfirmed"))
+          .singleElement()
+          .asString()
+          .startsWith(ofFutureUser);
     }
   }
 

@@ -174,6 +174,7 @@ final class OutputFormsIT {
           Use.after("role add g@;role grant g@ read key k", "role get", "g@", "read key 'k'\n"),
           Use.after("role add h@", "role grant", "h@ read volume v", ""),
           Use.after("role add i@;role grant i@ read bucket b", "role revoke", "i@ bucket b", ""),
+          Use.refused("access-key confirm", "missing", ErrorCode.ACCESS_KEY_NOT_FOUND.exitCode()),
           Use.refused("auth enable", "", ErrorCode.ROOT_USER_NOT_FOUND.exitCode()),
           Use.of("auth disable", "", ""),
           Use.of("auth status", "", "off\n"),

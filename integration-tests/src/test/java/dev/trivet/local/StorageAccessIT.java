@@ -48,6 +48,8 @@ final class StorageAccessIT {
     ok("root", "user add root:p");
     ok("root", "user add alice --new-password-file DIR/password");
     ok("root", "user add bob:p");
+    ok("root", "user grant-role alice volume-creator");
+    ok("root", "user grant-role alice bucket-creator");
     ok("root", "role add team");
     ok("root", "user grant-role bob team");
     ok("root", "auth enable");
@@ -91,6 +93,30 @@ final class StorageAccessIT {
   }
 
   @Test
+  void oneCommandMakesAKeyForOneBucketAndAUserCreatesOnlyIfItMay() {
+    ok("root", "bucket create site --owner bob");
+
+    String id =
+        ok("root", "access-key create --bucket site --read-only --expires 90d -o value")
+            .lines()
+            .findFirst()
+            .orElseThrow();
+
+    assertThat(ok("root", "access-key ls"))
+        .containsPattern(id + " +root +read +site +\\S+Z +\\S+Z +- ");
+    assertThat(ok("bob", "bucket inspect site"))
+        .contains("user bob: full (owner)", "key " + id + ": read (of user root)");
+    assertThat(run("bob", "bucket create more").err())
+        .contains("trivet user grant-role bob bucket-creator");
+    assertThat(run("bob", "volume create more").code()).isEqualTo(NOT_ALLOWED);
+    for (String options :
+        List.of(
+            "", " --bucket= root", " --bucket site --expires 90", " --bucket site --expires 0")) {
+      assertThat(run("root", "access-key create" + options).code()).as(options).isEqualTo(2);
+    }
+  }
+
+  @Test
   void aRoleGivesExactlyTheAccessThatWasGranted() {
     ok("alice", "blob cp --create-bucket DIR/large trivet:team-logs/a");
 
@@ -110,11 +136,11 @@ final class StorageAccessIT {
   }
 
   @Test
-  void aVolumeWithoutOwnerIsOpenUntilRootAssignsOne() {
+  void aVolumeWithoutOwnerIsClosedUntilRootAssignsOne() {
     assertThat(run("root", "doctor --folder DIR").out()).contains("warn  owners", "volume early");
-    ok("alice", "volume update early --quota 1g");
-
+    assertThat(run("bob", "volume update early --quota 1g").code()).isEqualTo(NOT_ALLOWED);
     ok("root", "volume update early --owner bob");
+    ok("bob", "volume update early --quota 1g");
     assertThat(run("alice", "volume update early --quota 2g").code()).isEqualTo(NOT_ALLOWED);
 
     ok("root", "cluster set storage-access open");

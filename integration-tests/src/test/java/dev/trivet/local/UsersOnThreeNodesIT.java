@@ -25,6 +25,7 @@ import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.WatchCreateRequest;
+import dev.trivet.proto.log.StoragePermission;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -82,8 +83,15 @@ final class UsersOnThreeNodesIT {
                         .setRangeEnd(text("a0")))
                 .build());
     addUser("alice", "a", "keys");
-    // Created before authentication is on, so it has no owner and every user may write to it.
     root.blobs().ensureBucket("users");
+    root.access()
+        .grant(
+            "keys",
+            StoragePermission.newBuilder()
+                .setKind(StoragePermission.Kind.BUCKET)
+                .setName("users")
+                .setIsWritable(true)
+                .build());
     enable();
   }
 

@@ -138,6 +138,7 @@ final class DriverRestartIT {
       root.access().addUser("root", "secret");
       root.access().grantRole("root", "root");
       root.access().addUser("driver", "unused");
+      root.access().grantRole("driver", "unowned-storage");
       try {
         // The first driver has no user, and the second an outdated password.
         for (String password : List.of("first", "second")) {

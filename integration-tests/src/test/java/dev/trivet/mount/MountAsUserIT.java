@@ -9,7 +9,6 @@ import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthGrpc;
-import dev.trivet.proto.etcd.AuthRoleAddRequest;
 import dev.trivet.proto.etcd.AuthUserAddRequest;
 import dev.trivet.proto.etcd.AuthUserChangePasswordRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
@@ -114,9 +113,15 @@ final class MountAsUserIT {
   }
 
   private static void turnOn(AuthGrpc.AuthBlockingStub users) {
-    var _ = users.roleAdd(AuthRoleAddRequest.newBuilder().setName("none").build());
+
     add(users, "root", "root");
-    add(users, "alice", "none");
+    add(users, "alice", "volume-creator");
+    var _ =
+        users.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder()
+                .setUser("alice")
+                .setRole("unowned-storage")
+                .build());
     var _ = users.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 

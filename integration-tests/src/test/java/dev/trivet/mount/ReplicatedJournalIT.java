@@ -262,6 +262,7 @@ final class ReplicatedJournalIT {
             TestClients.builder(node.endpoints()).user("other", "secret").connect()) {
       root.access().addUser("root", "secret");
       root.access().addUser("other", "secret");
+      root.access().grantRole("other", "volume-creator");
       root.access().grantRole("root", "root");
       root.access().enable();
       long volumeId = root.volumes().create("private", 0, false).getId();

@@ -44,6 +44,7 @@ final class RootsVolumesTest {
       List.of("root", "volumes", "alice").forEach(user -> anonymous.access().addUser(user, user));
       anonymous.access().grantRole("root", "root");
       anonymous.access().addRole("volume-driver");
+      anonymous.access().grantRole("alice", "volume-creator");
       anonymous.access().enable();
     }
     root = connect("root");

@@ -83,6 +83,7 @@ final class S3ToolsIT {
       access.addUser("app", "p");
       access.addRole("app");
       access.grantRole("app", "app");
+      access.grantRole("app", "bucket-creator");
       access.grant(
           "app",
           Permission.newBuilder()
@@ -90,9 +91,11 @@ final class S3ToolsIT {
               .setKey(ByteString.copyFromUtf8("words/"))
               .setRangeEnd(ByteString.copyFromUtf8("words0"))
               .build());
-      key = access.createAccessKey("app");
-      assertThat(key.getStatus()).isEqualTo(AccessKey.Status.PROTECTED);
       access.enable();
+    }
+    try (TrivetClient root = TestClients.builder(cluster.endpoints()).user("root", "p").connect()) {
+      key = root.access().createAccessKey("app");
+      assertThat(key.getStatus()).isEqualTo(AccessKey.Status.PROTECTED);
     }
   }
 

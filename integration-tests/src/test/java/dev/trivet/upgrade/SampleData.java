@@ -11,6 +11,7 @@ import dev.trivet.client.Query;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.etcd.AuthEnableRequest;
@@ -85,7 +86,7 @@ final class SampleData {
   /** Reads back everything that {@link #write} wrote to a cluster of version 0.1.0. */
   static void verify(List<String> endpoints) throws IOException {
     verifyAsRoot(endpoints);
-    // That version's storage has no owner, so it stays open to every user.
+    // That version's storage has no owner, so it stays open to its users.
     try (TrivetClient alice = alice(endpoints)) {
       verifyBlobs(alice);
       verifyVolume(alice);
@@ -168,6 +169,7 @@ final class SampleData {
         .containsExactly("alice", "root");
     assertThat(
             auth.userGet(AuthUserGetRequest.newBuilder().setName("alice").build()).getRolesList())
+        .filteredOn(role -> !StorageRoles.ALL.contains(role))
         .containsExactly("app");
     assertThat(auth.roleGet(AuthRoleGetRequest.newBuilder().setRole("app").build()).getPermList())
         .containsExactly(appPermission());

@@ -17,6 +17,7 @@ import dev.trivet.api.backup.BackupsService;
 import dev.trivet.api.blobs.BlobsService;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.ObjectsService;
+import dev.trivet.api.blobs.PolicyContext;
 import dev.trivet.api.console.BucketSettingsService;
 import dev.trivet.api.console.ConsoleService;
 import dev.trivet.api.console.WebConsole;
@@ -319,10 +320,12 @@ public final class ClientApi implements AutoCloseable {
             maintenance,
             auth,
             monitoring.service(),
-            webhooks.service(patient, objects, authInterceptor),
-            new BlobsService(log, objects, authInterceptor),
-            new ObjectsService(log, objects, authInterceptor, floors.limits(), headers::complete),
-            new TransfersService(log, objects, authInterceptor),
+            PolicyContext.around(webhooks.service(patient, objects, authInterceptor)),
+            PolicyContext.around(new BlobsService(log, objects, authInterceptor)),
+            PolicyContext.around(
+                new ObjectsService(
+                    log, objects, authInterceptor, floors.limits(), headers::complete)),
+            PolicyContext.around(new TransfersService(log, objects, authInterceptor)),
             new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
             volumes,
             mounts,
@@ -396,7 +399,7 @@ public final class ClientApi implements AutoCloseable {
         monitoring,
         webhooks,
         objects,
-        new StoredCredentials(unsigned, floors.store(), secretKeys),
+        new StoredCredentials(unsigned, floors.store(), secretKeys, floors.clock()),
         frames,
         Calls.startTimeouts(runner));
   }

@@ -103,8 +103,10 @@ public final class ApiLayer {
     return api;
   }
 
-  /** Opens the client port, and the S3 port if the options have one. */
-  public void serve() throws IOException {
+  /**
+   * Opens the client port, and the S3 port if the options have one. Returns what the first serves.
+   */
+  public Served serve() throws IOException {
     StorageLayer storage = below.storage();
     ScrubService scrubs =
         new ScrubService(
@@ -132,5 +134,6 @@ public final class ApiLayer {
                   api.monitoring()))
           .start(options.bind(s3.address()), gate);
     }
+    return served;
   }
 }

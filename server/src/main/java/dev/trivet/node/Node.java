@@ -3,6 +3,7 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.ClientApi;
+import dev.trivet.api.port.Served;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.internal.PrivateDirectory;
@@ -51,8 +52,16 @@ public final class Node implements AutoCloseable {
   private final Store store;
   private final Member self;
   private final LastWrites lastWrites;
+  private final Served served;
 
-  private Node(Closer closer, CommandLog log, Store store, Member self, LastWrites lastWrites) {
+  private Node(
+      Closer closer,
+      CommandLog log,
+      Store store,
+      Member self,
+      LastWrites lastWrites,
+      Served served) {
+    this.served = served;
     this.lastWrites = lastWrites;
     this.store = store;
     this.closer = closer;
@@ -177,14 +186,19 @@ public final class Node implements AutoCloseable {
     if (rootPassword != null) {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
-    clients.serve();
+    Served served = clients.serve();
     LOG.info(
         getMarker("Node.serves-at"),
         "{} serves at {}",
         node.self().name(),
         node.self().clientAddress());
     return new Node(
-        closer, replica, storage.store(), identity.self(), new LastWrites(peers, identity.self()));
+        closer,
+        replica,
+        storage.store(),
+        identity.self(),
+        new LastWrites(peers, identity.self()),
+        served);
   }
 
   private static ReplicaConfig replicaConfig(
@@ -231,6 +245,11 @@ public final class Node implements AutoCloseable {
 
   Store store() {
     return store;
+  }
+
+  /** The services and routes of the client port. */
+  Served served() {
+    return served;
   }
 
   /** Before a requested stop: waits while mounts need this node for their last writes. */

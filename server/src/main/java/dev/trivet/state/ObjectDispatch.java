@@ -21,6 +21,7 @@ import dev.trivet.proto.etcd.TxnResponse;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.BucketAccess;
 import dev.trivet.state.entry.Counter;
@@ -67,12 +68,16 @@ final class ObjectDispatch {
     return switch (command.getKindCase()) {
       case CREATE_BUCKET -> {
         access.requireUser("create a bucket");
+        if (ObjectQueries.bucket(context.rows(), command.getCreateBucket().getBucket()) == null) {
+          access.requireNewBucket();
+        }
         BucketCommands.create(context, command.getCreateBucket(), access.owner());
         yield ObjectResult.getDefaultInstance();
       }
       case DELETE_BUCKET -> {
         requireWrite(command.getDeleteBucket().getBucket());
         BucketCommands.delete(context, command.getDeleteBucket().getBucket());
+        AccessKeyTable.deleteAllFor(context, command.getDeleteBucket().getBucket());
         yield ObjectResult.getDefaultInstance();
       }
       case UPDATE_BUCKET -> {

@@ -265,7 +265,7 @@ public final class StateMachine {
       case GIVE_UP_PLACE -> MemberReservations.giveUp(context, command.getGiveUpPlace());
       case LAYOUT -> LayoutCommands.apply(context, command.getLayout());
       case SPACE_ALARM -> SpaceAlarms.set(context, command.getSpaceAlarm());
-      case RAISE_FEATURE_LEVEL -> FeatureLevel.raise(context, command.getRaiseFeatureLevel());
+      case RAISE_FEATURE_LEVEL -> raiseLevel(context, command);
       case CHANGE_SETTINGS -> Settings.change(context, command.getChangeSettings());
       case JOURNAL -> JournalCommands.apply(context, command.getJournal());
       case MOVE_SLICES -> SliceMoves.move(context, command.getMoveSlices());
@@ -294,11 +294,13 @@ public final class StateMachine {
           UPDATE_MOUNT,
           MUTATE_VOLUME ->
           StorageCommands.apply(context, access, command);
-      case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> AccessKeyTable.apply(context, access, command);
+      case CREATE_ACCESS_KEY, UPDATE_ACCESS_KEY, DELETE_ACCESS_KEY ->
+          AccessKeyTable.apply(context, access, command);
       case AUTH_ENABLE,
           AUTH_DISABLE,
           ISSUE_TOKEN,
           RENEW_TOKEN,
+          END_TOKEN,
           ADD_USER,
           DELETE_USER,
           CHANGE_PASSWORD,
@@ -317,6 +319,16 @@ public final class StateMachine {
                   + context.position()
                   + " holds a command that this version does not know: start a newer version");
     };
+  }
+
+  private static Outcome raiseLevel(EntryContext context, Command command) {
+    int before = FeatureLevel.in(context.rows());
+    Outcome outcome = FeatureLevel.raise(context, command.getRaiseFeatureLevel());
+    if (before < FeatureLevel.VERSION_0_7
+        && FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_7) {
+      AuthCommands.beginLevelTen(context);
+    }
+    return outcome;
   }
 
   /** Commands on the key space are rejected until a restore has ended. */

@@ -5,7 +5,9 @@ import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.entry.EntryContext;
@@ -60,6 +62,7 @@ final class StorageCommands {
       case CREATE_VOLUME -> {
         if (VolumeQueries.volume(context.rows(), command.getCreateVolume().getName()) == null) {
           withVolume(volumeIn(command.getCreateVolume().getFrom()), access::requireRead);
+          access.requireNewVolume();
         }
         if (command.getCreateVolume().getIfAbsent()) {
           withVolume(command.getCreateVolume().getName(), access::requireRead);
@@ -69,6 +72,11 @@ final class StorageCommands {
       case UPDATE_VOLUME -> {
         withVolume(command.getUpdateVolume().getName(), access::requireWrite);
         access.requireValidOwner(command.getUpdateVolume().getOwner());
+        UpdateVolume update = command.getUpdateVolume();
+        if (update.hasQuotaBytes()) {
+          withVolume(
+              update.getName(), volume -> access.requireQuota(volume, update.getQuotaBytes()));
+        }
       }
       case OPEN_SESSION -> {
         withVolume(volumeIn(command.getOpenSession().getVolume()), access::requireRead);
@@ -86,8 +94,13 @@ final class StorageCommands {
           withSession(command.getMutateVolume().getSessionId(), access::requireWrite);
       // Checked for each volume as the command is applied.
       case VOLUME_SNAPSHOT -> {}
-      // Any user may create a bucket. The trash shows each caller only what it may write.
-      case CREATE_BUCKET, UNDELETE_VOLUME, PURGE_TRASH -> {}
+      case CREATE_BUCKET -> {
+        if (ObjectQueries.bucket(context.rows(), command.getCreateBucket().getBucket()) == null) {
+          access.requireNewBucket();
+        }
+      }
+      // The trash shows each caller only what it may write.
+      case UNDELETE_VOLUME, PURGE_TRASH -> {}
       default -> throw notStorage(command);
     }
   }
@@ -96,7 +109,13 @@ final class StorageCommands {
     return switch (command.getKindCase()) {
       case CREATE_BUCKET ->
           ObjectCommands.createBucket(context, command.getCreateBucket(), access.owner());
-      case DELETE_BUCKET -> ObjectCommands.deleteBucket(context, command.getDeleteBucket());
+      case DELETE_BUCKET -> {
+        Outcome outcome = ObjectCommands.deleteBucket(context, command.getDeleteBucket());
+        if (!outcome.hasRefusal()) {
+          AccessKeyTable.deleteAllFor(context, command.getDeleteBucket().getBucket());
+        }
+        yield outcome;
+      }
       case COMMIT_MANIFEST -> ObjectCommands.commitManifest(context, command.getCommitManifest());
       case DELETE_OBJECT -> ObjectCommands.deleteObject(context, command.getDeleteObject());
       case SET_BUCKET_OWNER -> ObjectCommands.setOwner(context, command.getSetBucketOwner());

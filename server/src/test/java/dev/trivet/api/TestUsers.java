@@ -29,6 +29,13 @@ public final class TestUsers {
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
+  public static void grant(Channel root, String user, String role) {
+    var _ =
+        AuthGrpc.newBlockingStub(root)
+            .userGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
+  }
+
   public static String token(Channel node, String user) {
     return AuthGrpc.newBlockingStub(node)
         .authenticate(

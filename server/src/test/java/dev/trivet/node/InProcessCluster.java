@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Futures;
 import dev.trivet.Ports;
+import dev.trivet.api.port.Served;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
@@ -110,6 +111,10 @@ public final class InProcessCluster implements AutoCloseable {
 
   public Store store(String name) {
     return Futures.getUnchecked(requireNonNull(nodes.get(name))).store();
+  }
+
+  public Served served(String name) {
+    return Futures.getUnchecked(requireNonNull(nodes.get(name))).served();
   }
 
   Channel channel(String name) {

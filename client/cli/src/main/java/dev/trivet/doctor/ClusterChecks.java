@@ -99,7 +99,8 @@ final class ClusterChecks {
       checks.add(
           Check.warn(
               "owners",
-              "no owner, so open to every user: " + some(open),
+              "no owner, so open to users from before 0.7.0 and closed to newer ones: "
+                  + some(open),
               "run 'trivet volume update NAME --owner USER' or 'trivet blob chown BUCKET USER'"));
     }
   }

@@ -4,6 +4,7 @@ import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.ClientContext;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
+import dev.trivet.proto.accesskeys.ConfirmAccessKeyRequest;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
@@ -86,7 +87,7 @@ public final class Access {
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
-  /** Deletes a user and its access keys. Volumes and buckets keep its name as their owner. */
+  /** Deletes a user and its access keys. Its volumes and buckets pass to root. */
   public void deleteUser(String name) {
     attempts.write(
         AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(name).build());
@@ -123,6 +124,13 @@ public final class Access {
             AccessKeysGrpc.getListMethod(),
             ListAccessKeysRequest.newBuilder().setUser(user).build())
         .getKeysList();
+  }
+
+  /** Lets a key work that was created while authentication was off. Needs the root role. */
+  public void confirmAccessKey(String id) {
+    attempts.writeIdempotent(
+        AccessKeysGrpc.getConfirmMethod(),
+        ConfirmAccessKeyRequest.newBuilder().setAccessKeyId(id).build());
   }
 
   /** Deletes an access key, which also invalidates the URLs that were presigned with it. */

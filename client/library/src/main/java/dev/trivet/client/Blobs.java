@@ -124,6 +124,19 @@ public final class Blobs {
     return List.copyOf(buckets);
   }
 
+  /** One bucket. For its owner and root, the record also says who has access. */
+  public BucketRecord bucket(String name) {
+    return attempts
+        .read(
+            BlobsGrpc.getListBucketsMethod(),
+            ListBucketsRequest.newBuilder().setBucket(name).build())
+        .getBucketsList()
+        .stream()
+        .filter(bucket -> bucket.getName().equals(name))
+        .findFirst()
+        .orElseThrow(ErrorCode.BUCKET_NOT_FOUND::exception);
+  }
+
   /**
    * Stores a blob. An attempt that certainly was not applied is retried from the source's first
    * byte.

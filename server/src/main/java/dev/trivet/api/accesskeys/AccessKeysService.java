@@ -10,12 +10,14 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
+import dev.trivet.proto.accesskeys.ConfirmAccessKeyRequest;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyRequest;
 import dev.trivet.proto.accesskeys.DeleteAccessKeyResponse;
 import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
+import dev.trivet.proto.accesskeys.UpdateAccessKey;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
@@ -24,12 +26,14 @@ import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.regex.Pattern;
 
 /** The gRPC service AccessKeys. */
 public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
   private static final int MAX_TEXT_BYTES = 256;
   private static final int MIN_SECRET_BYTES = 8;
+  private static final Duration MAX_LIFETIME = Duration.ofDays(36_500);
 
   /** Slashes and commas separate the fields of a signature. */
   private static final Pattern IMPORTED_ID = Pattern.compile("[!-~&&[^/,]]{3,128}");
@@ -55,7 +59,7 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
     Calls.answer(
         observer,
         () -> {
-          AccessKeyRecord proposed = secretKeys.newKey(validated(request));
+          AccessKeyRecord proposed = secretKeys.newKey(validated(withUser(request, caller)));
           // For a retry, the outcome is the first attempt's key, so the caller is checked again.
           AccessKeyRecord key =
               propose(Command.newBuilder().setCreateAccessKey(proposed)).getAccessKey();
@@ -68,7 +72,43 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
 
   @Override
   public void import_(ImportAccessKeyRequest request, StreamObserver<AccessKey> observer) {
-    Calls.answer(observer, () -> describe(importKey(request)).build());
+    Caller caller = authInterceptor.caller();
+    Calls.answer(
+        observer,
+        () ->
+            describe(
+                    importKey(
+                        request.toBuilder()
+                            .setSettings(withUser(request.getSettings(), caller))
+                            .build()))
+                .build());
+  }
+
+  @Override
+  public void confirm(ConfirmAccessKeyRequest request, StreamObserver<AccessKey> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          requireShort("an access key id", request.getAccessKeyIdBytes());
+          UpdateAccessKey.Builder update =
+              UpdateAccessKey.newBuilder()
+                  .setAccessKeyId(request.getAccessKeyId())
+                  .setConfirm(true);
+          return describe(propose(Command.newBuilder().setUpdateAccessKey(update)).getAccessKey())
+              .build();
+        });
+  }
+
+  /** A key for one bucket belongs to the caller by default, or to root without authentication. */
+  private CreateAccessKeyRequest withUser(CreateAccessKeyRequest request, Caller caller) {
+    if (!request.getUser().isEmpty() || request.getBucket().isEmpty()) {
+      return request;
+    }
+    Calls.awaitBarrier(log.readBarrier());
+    try (ReadView view = store.view()) {
+      String user = caller.userName(view);
+      return request.toBuilder().setUser(user.isEmpty() ? "root" : user).build();
+    }
   }
 
   private AccessKeyRecord importKey(ImportAccessKeyRequest request) {
@@ -156,7 +196,7 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
 
   private static CreateAccessKeyRequest validated(CreateAccessKeyRequest request) {
     if (request.getUser().isEmpty()) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("an access key needs a user");
+      throw ErrorCode.INVALID_ARGUMENT.exception("an access key needs a user or a bucket");
     }
     // Ignoring a restriction that a newer client sent would give the key more rights than
     // requested.
@@ -169,6 +209,15 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
     if (!BUCKET_PREFIX.matcher(request.getBucketPrefix()).matches()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a bucket prefix is the start of a bucket name: up to 63 of a-z, 0-9, '.' and '-'");
+    }
+    requireShort("a bucket's name", request.getBucketBytes());
+    if (!request.getBucket().isEmpty() && !request.getBucketPrefix().isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "an access key has a bucket or a bucket prefix, not both");
+    }
+    if (request.getLifetimeMillis() < 0 || request.getLifetimeMillis() > MAX_LIFETIME.toMillis()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "an access key expires within 100 years, or never");
     }
     return request;
   }
@@ -188,6 +237,10 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
         .setReadOnly(settings.getReadOnly())
         .setBucketPrefix(settings.getBucketPrefix())
         .setDescription(settings.getDescription())
+        .setBucket(settings.getBucket())
+        .setExpiresMillis(AccessKeyTable.expiryMillis(key))
+        .setLastUsedMillis(key.getLastUsedMillis())
+        .setIsUnconfirmed(key.getIsUnconfirmed())
         .setCreatedMillis(key.getCreatedMillis())
         .setIsImported(SecretKeys.isImported(key))
         .setStatus(secretKeys.statusOf(key));

@@ -20,6 +20,7 @@ import dev.trivet.proto.api.AddStorageMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.CloseJournalRequest;
 import dev.trivet.proto.api.CloseJournalResponse;
+import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.DrainMemberRequest;
@@ -51,6 +52,7 @@ import dev.trivet.state.entry.Counter;
 import dev.trivet.state.internal.standby.StandbyState;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
+import dev.trivet.state.volumes.Trash;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -158,6 +160,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     List<String> blocked;
     List<Finding> others;
     Optional<String> leftOut;
+    ClusterSpace.Builder disks = space.space().toBuilder();
     try (ReadView view = store.view()) {
       alarms =
           new ClusterVerdict.Alarms(
@@ -168,6 +171,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           StateFindings.of(
               view, viewer, unusableAccessKeys.applyAsLong(view), about.clock().millis());
       leftOut = LeftOutOfBackups.describe(view, viewer);
+      if (!viewer.isRoot()) {
+        disks.setTrash(
+            Trash.summary(
+                Trash.volumes(view).stream()
+                    .filter(each -> !viewer.nameOf(each).isEmpty())
+                    .toList()));
+      }
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);
@@ -193,7 +203,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setClockMillis(about.clock().millis())
         .setVersion(about.version())
         .setFeatureLevel(featureLevel())
-        .setSpace(space.space())
+        .setSpace(disks)
         .addAllMembers(members);
     Verdict.Builder verdict =
         ClusterVerdict.of(status.build(), alarms, blocked, others).toBuilder();

@@ -11,6 +11,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +26,8 @@ public final class AuditLog implements MetricSource, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
   private static final int MAX_QUEUED = 4096;
+  private static final Pattern ACCESS_ACTIONS =
+      Pattern.compile("(Auth|StorageAccess|AccessKeys)/.*|.*(SetBucketOwner|Policy)");
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   private final Consumer<AuditEntry> sink;
@@ -64,6 +67,13 @@ public final class AuditLog implements MetricSource, AutoCloseable {
     if (queue.size() >= limit || !queue.offer(entry)) {
       dropped.incrementAndGet();
     }
+  }
+
+  /**
+   * Whether an entry records a change of users, roles, access keys, or a bucket's owner or policy.
+   */
+  public static boolean changesAccess(AuditEntry entry) {
+    return entry.getResult().equals(OK) && ACCESS_ACTIONS.matcher(entry.getAction()).matches();
   }
 
   /** The entry as it is logged. */

@@ -86,13 +86,13 @@ final class AuditedCalls {
     add(NEVER, "trivet.v1.StorageAccess", "GetRole");
     add(ALWAYS, "trivet.v1.StorageAccess", "Grant Revoke");
     add(NEVER, "trivet.accesskeys.v1.AccessKeys", "List");
-    add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete Import");
+    add(ALWAYS, "trivet.accesskeys.v1.AccessKeys", "Create Delete Import Confirm");
     add(NEVER, "trivet.webhooks.v1.Webhooks", "List Export GetEventRules");
     add(
         ALWAYS,
         "trivet.webhooks.v1.Webhooks",
         "Set SetExported Remove Test Dismiss Skip SetEventRules");
-    add(NEVER, "trivet.console.v1.Console", "GetOverview");
+    add(NEVER, "trivet.console.v1.Console", "GetOverview Logout");
     add(ALWAYS, "trivet.console.v1.Console", "PresignUrl");
     add(
         NEVER,

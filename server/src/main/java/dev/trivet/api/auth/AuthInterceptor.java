@@ -9,10 +9,12 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.EndToken;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.state.auth.AccessRules;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -36,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * call's context, and adds the user's name to the commands that the call proposes.
  *
  * <p>A token is checked whenever it is needed, not once per call, so each request of a stream is
- * authorized by the token's and the user's current state. As in etcd, a watch is authorized only
- * when it is created, and an election observer each time it looks for the next leader.
+ * authorized by the token's and the user's current state. Watches and election observers outlive
+ * their tokens, and hold a {@link LastingAccess} instead.
  */
 public final class AuthInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> TOKEN =
@@ -138,7 +140,8 @@ public final class AuthInterceptor implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     if (call.getMethodDescriptor().getFullMethodName().equals(AUTHENTICATE)) {
       return Contexts.interceptCall(
-          ClientAddress.record(call.getAttributes()),
+          ClientAddress.record(call.getAttributes())
+              .withValue(Authentication.IS_SESSION, headers.containsKey(Authentication.SESSION)),
           call,
           headers,
           (same, sent) -> authorize(same, sent, next));
@@ -273,6 +276,23 @@ public final class AuthInterceptor implements ServerInterceptor {
                         },
                         Calls.ASIDE)
                     : CompletableFuture.completedFuture(index));
+  }
+
+  /** Ends a valid stored token, if the feature level allows it. May block. */
+  void logOut(String token) {
+    long id = SimpleTokens.idOf(token);
+    if (id == 0) {
+      return;
+    }
+    Calls.awaitBarrier(log.readBarrier());
+    try (ReadView view = store.view()) {
+      if (FeatureLevel.in(view) < FeatureLevel.VERSION_0_7
+          || tokens.asker(token, view, rules()) == null) {
+        return;
+      }
+    }
+    Command command = Command.newBuilder().setEndToken(EndToken.newBuilder().setId(id)).build();
+    var _ = Calls.accepted(Calls.await(log.propose(command)));
   }
 
   AccessRules rules() {

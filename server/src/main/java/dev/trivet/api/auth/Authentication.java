@@ -8,9 +8,12 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.AuthQueries;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
+import io.grpc.Context;
+import io.grpc.Metadata;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -22,6 +25,13 @@ import java.util.function.Supplier;
  * <p>Owns the threads on which passwords are hashed.
  */
 public final class Authentication implements AutoCloseable {
+  /** The metadata with which the console's login asks for a token that a logout can end. */
+  public static final Metadata.Key<String> SESSION =
+      Metadata.Key.of("trivet-session", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Whether the current call has that metadata. */
+  static final Context.Key<Boolean> IS_SESSION = Context.keyWithDefault("is-session", false);
+
   private final CommandLog log;
   private final Store store;
   private final Passwords passwords = Passwords.configured();
@@ -44,11 +54,12 @@ public final class Authentication implements AutoCloseable {
       InstantSource wallClock) {
     this.log = log;
     this.store = store;
+    Tokens stored = new SimpleTokens(log, clock, new SecureRandom());
     this.tokens =
         switch (kind) {
-          case TokenKind.Simple() -> new SimpleTokens(log, clock, new SecureRandom());
+          case TokenKind.Simple() -> stored;
           case TokenKind.Jwt(JwtKey key, Duration timeToLive) ->
-              new JwtTokens(key, timeToLive, wallClock);
+              new SignedOrStoredTokens(new JwtTokens(key, timeToLive, wallClock), stored);
         };
     this.authInterceptor = new AuthInterceptor(rules, store, log, tokens);
   }
@@ -72,6 +83,7 @@ public final class Authentication implements AutoCloseable {
     HashedPassword kept;
     long authRevision;
     long revision;
+    int featureLevel;
     try (ReadView view = store.view()) {
       if (Counter.AUTH_ENABLED.in(view) == 0) {
         throw ErrorCode.AUTH_NOT_ENABLED.exception();
@@ -79,11 +91,12 @@ public final class Authentication implements AutoCloseable {
       kept = AuthQueries.passwordOf(view, user);
       authRevision = Counter.AUTH_REVISION.in(view);
       revision = Counter.REVISION.in(view);
+      featureLevel = FeatureLevel.in(view);
     }
     if (!Calls.await(passwords.isRight(password, kept)) || kept == null) {
       throw ErrorCode.AUTH_FAILED.exception();
     }
-    return tokens.give(new RightPassword(user, kept, authRevision, revision));
+    return tokens.give(new RightPassword(user, kept, authRevision, revision, featureLevel));
   }
 
   @Override

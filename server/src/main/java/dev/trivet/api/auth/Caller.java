@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.state.auth.AccessRules;
+import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.state.auth.Permissions;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.leases.LeaseQueries;
@@ -82,12 +84,33 @@ public final class Caller {
   }
 
   /**
-   * Requires read access to a request's key range for an operation that is not checked again. May
-   * block, even while authentication seems to be off.
+   * Requires read access to a request's key range for an operation that outlives the caller's
+   * token. May block, even while authentication seems to be off.
    */
-  public void requireRead(ByteString key, ByteString end) {
+  public LastingAccess requireRead(ByteString key, ByteString end) {
     authInterceptor.maybeHearOfRules();
-    require((rules, asker) -> rules.refuseRead(asker, key, end));
+    if (!authInterceptor.isOn()) {
+      return new LastingAccess(authInterceptor::rules, "", null, key, end);
+    }
+    settle();
+    try (ReadView view = authInterceptor.view()) {
+      requireRead(view, key, end);
+      String user = userName(view);
+      // From the rows that hold the token: the rules may have a newer password already.
+      HashedPassword password = AuthQueries.passwordOf(view, user);
+      LastingAccess.Login login =
+          callerCredential instanceof CallerCredential.Token(String text) && password != null
+              ? new LastingAccess.Login(password.getSalt(), SimpleTokens.idOf(text))
+              : null;
+      return new LastingAccess(authInterceptor::rules, user, login, key, end);
+    }
+  }
+
+  /** Ends the caller's token, if it has a stored one. May block. */
+  public void logOut() {
+    if (callerCredential instanceof CallerCredential.Token(String text)) {
+      authInterceptor.logOut(text);
+    }
   }
 
   /** Requires read access to a request's key range. */

@@ -8,5 +8,7 @@ import dev.trivet.proto.log.HashedPassword;
  * @param kept the stored hash that the password matched
  * @param authRevision the auth revision when {@code kept} was read
  * @param revision the key space revision at that time
+ * @param featureLevel the cluster's at that time
  */
-record RightPassword(String user, HashedPassword kept, long authRevision, long revision) {}
+record RightPassword(
+    String user, HashedPassword kept, long authRevision, long revision, int featureLevel) {}

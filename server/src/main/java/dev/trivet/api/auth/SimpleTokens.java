@@ -1,7 +1,6 @@
 package dev.trivet.api.auth;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
+import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
@@ -13,6 +12,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.AuthTokens;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.Rows;
 import java.security.MessageDigest;
@@ -52,15 +52,20 @@ final class SimpleTokens implements Tokens {
 
   @Override
   public AuthResult give(RightPassword password) {
-    IssueToken command =
-        IssueToken.newBuilder()
-            .setUser(password.user())
-            .setSalt(password.kept().getSalt())
-            .setSecret(secret())
-            .build();
-    return Calls.accepted(
-            Calls.await(log.propose(Command.newBuilder().setIssueToken(command).build())))
-        .getAuth();
+    String secret = secret();
+    IssueToken.Builder command =
+        IssueToken.newBuilder().setUser(password.user()).setSalt(password.kept().getSalt());
+    if (password.featureLevel() >= FeatureLevel.VERSION_0_7) {
+      command.setSecretSha256(AuthTokens.hash(secret));
+    } else {
+      command.setSecret(secret);
+    }
+    AuthResult issued =
+        Calls.accepted(
+                Calls.await(log.propose(Command.newBuilder().setIssueToken(command).build())))
+            .getAuth();
+    String number = issued.getToken().substring(issued.getToken().indexOf('.'));
+    return issued.toBuilder().setToken(secret + number).build();
   }
 
   /** A new token's letters. */
@@ -76,7 +81,7 @@ final class SimpleTokens implements Tokens {
   public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
     long id = idOf(token);
     TokenRecord known = id == 0 ? null : AuthTokens.find(rows, id);
-    if (known == null || !isSame(known.getSecret() + "." + id, token)) {
+    if (known == null || !isSame(known, token)) {
       return null;
     }
     maybeRenew(known, rows);
@@ -115,7 +120,7 @@ final class SimpleTokens implements Tokens {
   }
 
   /** The token's id; 0 if it has none. */
-  private static long idOf(String token) {
+  static long idOf(String token) {
     int dot = token.indexOf('.');
     if (dot != SECRET_LETTERS || token.length() > SECRET_LETTERS + 19) {
       return 0;
@@ -128,7 +133,9 @@ final class SimpleTokens implements Tokens {
   }
 
   /** Compares in constant time. */
-  private static boolean isSame(String one, String other) {
-    return MessageDigest.isEqual(one.getBytes(US_ASCII), other.getBytes(US_ASCII));
+  private static boolean isSame(TokenRecord known, String token) {
+    ByteString hash = AuthTokens.hash(token.substring(0, SECRET_LETTERS));
+    return MessageDigest.isEqual(AuthTokens.hashOf(known).toByteArray(), hash.toByteArray())
+        && token.substring(SECRET_LETTERS + 1).equals(Long.toString(known.getId()));
   }
 }

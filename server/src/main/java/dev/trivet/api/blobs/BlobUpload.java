@@ -12,6 +12,7 @@ import dev.trivet.proto.api.PutBlobResponse;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Content;
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.blobs.ObjectCommand;
 import dev.trivet.proto.blobs.PutObject;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CommitManifest;
@@ -95,15 +96,17 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
     if (malformed != null) {
       throw Statuses.ofRefusal(malformed.getRefusal());
     }
-    PutObject put =
-        PutObject.newBuilder()
-            .setBucket(header.getBucket())
-            .setKey(header.getKey())
-            .setConditions(ObjectConditions.of(header.getPrecondition()))
-            .build();
     try (ReadView view = objects.view()) {
-      objects.reader(view, caller).checkPut(put, sizeBytes);
+      objects.reader(view, caller).checkPut(asPut(), sizeBytes);
     }
+  }
+
+  private PutObject asPut() {
+    return PutObject.newBuilder()
+        .setBucket(header.getBucket())
+        .setKey(header.getKey())
+        .setConditions(ObjectConditions.of(header.getPrecondition()))
+        .build();
   }
 
   @Override
@@ -113,6 +116,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
       throw ErrorCode.BAD_DIGEST.exception(
           "the content has SHA-256 " + hex(sha256) + ", given was " + hex(header.getSha256()));
     }
+    objects.requireNoDeny(log, caller, ObjectCommand.newBuilder().setPut(asPut()).build());
     Content stored = content().commit();
     Manifest.Builder manifest =
         Manifest.newBuilder()

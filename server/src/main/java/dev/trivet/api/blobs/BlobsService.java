@@ -6,6 +6,7 @@ import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.StreamLimit;
+import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CreateBucketRequest;
@@ -26,6 +27,10 @@ import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.api.PutBlobRequest;
 import dev.trivet.proto.api.PutBlobResponse;
 import dev.trivet.proto.api.SetBucketOwnerResponse;
+import dev.trivet.proto.blobs.DeleteObjects;
+import dev.trivet.proto.blobs.ListRequest;
+import dev.trivet.proto.blobs.ObjectCommand;
+import dev.trivet.proto.blobs.RemoveBucket;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateBucket;
@@ -33,6 +38,7 @@ import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.internal.index.SpaceTotals;
@@ -87,13 +93,20 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
       DeleteBucketRequest request, StreamObserver<DeleteBucketResponse> observer) {
     Calls.answer(
         observer,
-        gate.proposeForCall(
-            Command.newBuilder()
-                .setDeleteBucket(DeleteBucket.newBuilder().setBucket(request.getBucket()))),
-        committed -> {
-          var _ = Calls.accepted(committed);
+        () -> {
+          propose(
+              Command.newBuilder()
+                  .setDeleteBucket(DeleteBucket.newBuilder().setBucket(request.getBucket())),
+              ObjectCommand.newBuilder()
+                  .setDeleteBucket(RemoveBucket.newBuilder().setBucket(request.getBucket())));
           return DeleteBucketResponse.getDefaultInstance();
         });
+  }
+
+  /** Applies a command unless the bucket's policy denies its equivalent. */
+  private void propose(Command.Builder command, ObjectCommand.Builder equivalent) {
+    objects.requireNoDeny(log, authInterceptor.caller(), equivalent.build());
+    var _ = Calls.accepted(Calls.await(gate.proposeForCall(command)));
   }
 
   @Override
@@ -103,10 +116,11 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         observer,
         () -> {
           try (ReadView view = objects.view()) {
+            Caller caller = authInterceptor.caller();
             List<BucketRecord> found =
-                objects
-                    .reader(view, authInterceptor.caller())
-                    .buckets(request.getStartAfter(), MAX_BUCKETS + 1);
+                request.getBucket().isEmpty()
+                    ? objects.reader(view, caller).buckets(request.getStartAfter(), MAX_BUCKETS + 1)
+                    : List.of(objects.describe(view, caller, request.getBucket()));
             return ListBucketsResponse.newBuilder()
                 .addAllBuckets(
                     found.stream()
@@ -145,7 +159,15 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
             replies -> {
               BlobDownload download;
               try (ReadView view = objects.view()) {
-                download = BlobDownload.of(objects.reader(view, caller), request);
+                download =
+                    BlobDownload.of(
+                        reader(
+                            view,
+                            caller,
+                            request.getBucket(),
+                            request.getKey(),
+                            request.getVersionId()),
+                        request);
               }
               download.sendTo(replies, digests);
             }));
@@ -159,8 +181,12 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
           try (ReadView view = objects.view()) {
             return HeadBlobResponse.newBuilder()
                 .setManifest(
-                    objects
-                        .reader(view, authInterceptor.caller())
+                    reader(
+                            view,
+                            authInterceptor.caller(),
+                            request.getBucket(),
+                            request.getKey(),
+                            "")
                         .head(request.getBucket(), request.getKey(), ""))
                 .build();
           }
@@ -174,13 +200,25 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
             .setBucket(request.getBucket())
             .setKey(request.getKey())
             .setPrecondition(request.getPrecondition());
+    DeleteObjects.Builder equivalent = DeleteObjects.newBuilder().setBucket(request.getBucket());
+    equivalent
+        .addObjectsBuilder()
+        .setKey(request.getKey())
+        .setConditions(ObjectConditions.of(request.getPrecondition()));
     Calls.answer(
         observer,
-        gate.proposeForCall(Command.newBuilder().setDeleteObject(delete)),
-        committed -> {
-          var _ = Calls.accepted(committed);
+        () -> {
+          propose(
+              Command.newBuilder().setDeleteObject(delete),
+              ObjectCommand.newBuilder().setDelete(equivalent));
           return DeleteBlobResponse.getDefaultInstance();
         });
+  }
+
+  private ObjectReader reader(
+      Rows rows, Caller caller, String bucket, String key, String versionId) {
+    return objects.reader(
+        rows, caller, PolicyActions.read(PolicyActions.name(bucket, key, versionId)));
   }
 
   @Override
@@ -189,7 +227,19 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         observer,
         () -> {
           try (ReadView view = objects.view()) {
-            var _ = objects.reader(view, authInterceptor.caller()).bucket(request.getBucket());
+            ListRequest listing =
+                ListRequest.newBuilder()
+                    .setBucket(request.getBucket())
+                    .setPrefix(request.getPrefix())
+                    .setLimit(request.getLimit())
+                    .build();
+            var _ =
+                objects
+                    .reader(
+                        view,
+                        authInterceptor.caller(),
+                        PolicyActions.list(S3Action.LIST_BUCKET, listing))
+                    .bucket(request.getBucket());
             return page(view, request);
           }
         });

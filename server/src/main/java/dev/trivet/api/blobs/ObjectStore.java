@@ -1,18 +1,25 @@
 package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Content;
+import dev.trivet.proto.blobs.ObjectCommand;
+import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.replicate.Leadership;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.BucketAccess;
 import dev.trivet.state.entry.Counter;
+import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -33,6 +40,7 @@ public final class ObjectStore {
   private final SpaceMonitor space;
   private final InstantSource clock;
   private final Supplier<AccessRules> rules;
+  private final BucketPolicies policies = new BucketPolicies();
 
   /**
    * @param log does not sign commands
@@ -70,12 +78,66 @@ public final class ObjectStore {
 
   /** Commands in the requester's name. Apply authorizes them. */
   public ObjectWriter writer(Requester requester) {
-    return new ObjectWriter(this, new SpaceGate(log, store, space), requester);
+    return new ObjectWriter(this, new SpaceGate(log, store, space), requester, _ -> {});
   }
 
   /** Commands through a log that signs them for the current gRPC call. */
-  public ObjectWriter writer(CommandLog signing) {
-    return new ObjectWriter(this, gate(signing), Requester.user(""));
+  public ObjectWriter writer(CommandLog signing, AuthInterceptor auth) {
+    return new ObjectWriter(
+        this,
+        gate(signing),
+        Requester.user(""),
+        command -> requireNoDeny(signing, auth.caller(), command));
+  }
+
+  public BucketPolicies policies() {
+    return policies;
+  }
+
+  /**
+   * Throws PERMISSION_DENIED if the bucket's policy denies an action to the caller of a gRPC call.
+   * An Allow grants nothing outside the S3 API.
+   */
+  public void requireNoDeny(Rows rows, Caller caller, AccessRequest action) {
+    requireNoDeny(rows, caller, List.of(action));
+  }
+
+  private void requireNoDeny(Rows rows, Caller caller, List<AccessRequest> actions) {
+    Asker asker = caller.storage(rows).caller();
+    BucketAccess access = access(rows, new Requester(asker, List.of()));
+    actions.forEach(action -> policies.requireNoDeny(rows, asker.getUser(), access, action));
+  }
+
+  /** The same for a command that is about to be proposed. */
+  void requireNoDeny(CommandLog signing, Caller caller, ObjectCommand command) {
+    // The leader has applied every acknowledged policy, so its writes need no barrier.
+    Leadership leadership = signing.leadership();
+    boolean isCurrent;
+    try (ReadView view = store.view()) {
+      isCurrent = leadership.isSelf() && Counter.LEADERSHIP_TERM.in(view) == leadership.term();
+    }
+    if (!isCurrent) {
+      Calls.awaitBarrier(signing.readBarrier());
+    }
+    try (ReadView view = store.view()) {
+      requireNoDeny(view, caller, PolicyActions.of(view, command));
+    }
+  }
+
+  /** A bucket that the caller may read. Its owner and root also learn who has access. */
+  public BucketRecord describe(Rows rows, Caller caller, String name) {
+    BucketAccess access = access(rows, new Requester(caller.storage(rows).caller(), List.of()));
+    BucketRecord bucket = ObjectQueries.requireBucket(rows, name);
+    access.requireRead(bucket);
+    return access.mayAdminister(bucket)
+        ? bucket.toBuilder().addAllUsers(BucketUsers.of(this, rows, bucket)).build()
+        : bucket;
+  }
+
+  /** Queries for the caller of a gRPC call, unless the bucket's policy denies it this action. */
+  ObjectReader reader(Rows rows, Caller caller, AccessRequest action) {
+    requireNoDeny(rows, caller, action);
+    return reader(rows, caller);
   }
 
   SpaceGate gate(CommandLog signing) {
@@ -118,7 +180,12 @@ public final class ObjectStore {
   /** The log's time as far as this node knows it. */
   long now() {
     try (ReadView view = store.view()) {
-      return Math.max(Counter.LOG_TIME.in(view), clock.millis());
+      return now(view);
     }
+  }
+
+  /** The same from an open view. */
+  public long now(Rows rows) {
+    return Math.max(Counter.LOG_TIME.in(rows), clock.millis());
   }
 }

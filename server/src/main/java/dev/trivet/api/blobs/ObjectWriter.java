@@ -18,6 +18,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.Refusal;
 import dev.trivet.state.objects.Uploads;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,17 +30,24 @@ public final class ObjectWriter {
   private final ObjectStore store;
   private final SpaceGate gate;
   private final Requester requester;
+
+  /** Throws if a command may not be proposed. */
+  private final Consumer<ObjectCommand> check;
+
   private final @Nullable Supplier<Requester> authorizeAgain;
 
-  ObjectWriter(ObjectStore store, SpaceGate gate, Requester requester) {
-    this(store, gate, requester, null);
+  ObjectWriter(
+      ObjectStore store, SpaceGate gate, Requester requester, Consumer<ObjectCommand> check) {
+    this(store, gate, requester, check, null);
   }
 
   private ObjectWriter(
       ObjectStore store,
       SpaceGate gate,
       Requester requester,
+      Consumer<ObjectCommand> check,
       @Nullable Supplier<Requester> authorizeAgain) {
+    this.check = check;
     this.gate = gate;
     this.store = store;
     this.requester = requester;
@@ -53,11 +61,12 @@ public final class ObjectWriter {
    * @param authorizeAgain returns the requester for the next attempt, or throws to give up
    */
   public ObjectWriter repeatingIfDenied(Supplier<Requester> authorizeAgain) {
-    return new ObjectWriter(store, gate, requester, authorizeAgain);
+    return new ObjectWriter(store, gate, requester, check, authorizeAgain);
   }
 
   /** Applies a command that carries no received content. */
   public ObjectResult apply(ObjectCommand.Builder command) {
+    check.accept(command.build());
     Requester current = requester;
     while (true) {
       try {

@@ -4,6 +4,8 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.RequestLimits;
 import dev.trivet.api.edge.RequestStream;
+import dev.trivet.api.s3.policy.AccessRequest;
+import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CopyPartRequest;
 import dev.trivet.proto.api.ListPartsRequest;
@@ -62,7 +64,7 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
       RequestLimits limits,
       UnaryOperator<ResponseHeader> headers) {
     this.objects = objects;
-    this.writer = objects.writer(log);
+    this.writer = objects.writer(log, authInterceptor);
     this.authInterceptor = authInterceptor;
     this.limits = limits;
     this.headers = headers;
@@ -79,18 +81,29 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
         observer,
         () ->
             read(
+                PolicyActions.read(request),
                 reader ->
                     reader.head(request.getBucket(), request.getKey(), request.getVersionId())));
   }
 
   @Override
   public void listObjects(ListRequest request, StreamObserver<Listing> observer) {
-    Calls.answer(observer, () -> read(reader -> reader.listObjects(request)));
+    Calls.answer(
+        observer,
+        () ->
+            read(
+                PolicyActions.list(S3Action.LIST_BUCKET, request),
+                reader -> reader.listObjects(request)));
   }
 
   @Override
   public void listVersions(ListRequest request, StreamObserver<Listing> observer) {
-    Calls.answer(observer, () -> read(reader -> reader.listVersions(request)));
+    Calls.answer(
+        observer,
+        () ->
+            read(
+                PolicyActions.list(S3Action.LIST_BUCKET_VERSIONS, request),
+                reader -> reader.listVersions(request)));
   }
 
   @Override
@@ -120,14 +133,25 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
 
   @Override
   public void listUploads(ListRequest request, StreamObserver<Listing> observer) {
-    Calls.answer(observer, () -> read(reader -> reader.listUploads(request)));
+    Calls.answer(
+        observer,
+        () ->
+            read(
+                PolicyActions.list(S3Action.LIST_BUCKET_MULTIPART_UPLOADS, request),
+                reader -> reader.listUploads(request)));
   }
 
   @Override
   public void listParts(ListPartsRequest request, StreamObserver<PartListing> observer) {
     Calls.answer(
         observer,
-        () -> read(reader -> reader.listParts(request.getUpload(), request.getAfter(), 0)));
+        () ->
+            read(
+                AccessRequest.of(
+                    S3Action.LIST_MULTIPART_UPLOAD_PARTS,
+                    request.getUpload().getBucket(),
+                    request.getUpload().getKey()),
+                reader -> reader.listParts(request.getUpload(), request.getAfter(), 0)));
   }
 
   @Override
@@ -146,7 +170,8 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
     ObjectRange range;
     Checksum kind;
     try (ReadView view = objects.view()) {
-      ObjectReader reader = objects.reader(view, authInterceptor.caller());
+      ObjectReader reader =
+          objects.reader(view, authInterceptor.caller(), PolicyActions.read(from));
       Manifest source = reader.head(from.getBucket(), from.getKey(), from.getVersionId());
       ObjectConditions.check(request.getSourceConditions(), source);
       long rest = source.getSizeBytes() - request.getOffset();
@@ -212,9 +237,9 @@ public final class ObjectsService extends ObjectsGrpc.ObjectsImplBase {
         });
   }
 
-  private <T> T read(Function<ObjectReader, T> query) {
+  private <T> T read(AccessRequest action, Function<ObjectReader, T> query) {
     try (ReadView view = objects.view()) {
-      return query.apply(objects.reader(view, authInterceptor.caller()));
+      return query.apply(objects.reader(view, authInterceptor.caller(), action));
     }
   }
 }

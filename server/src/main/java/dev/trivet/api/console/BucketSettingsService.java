@@ -3,6 +3,7 @@ package dev.trivet.api.console;
 import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.blobs.ObjectStore;
+import dev.trivet.api.blobs.PolicyContext;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.internal.webhooks.EventRules;
@@ -33,7 +34,6 @@ import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import io.grpc.BindableService;
-import io.grpc.ServerInterceptors;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +52,7 @@ public final class BucketSettingsService extends BucketSettingsGrpc.BucketSettin
   }
 
   public static BindableService create(ObjectStore objects, AuthInterceptor auth) {
-    return () ->
-        ServerInterceptors.intercept(new BucketSettingsService(objects, auth), new PolicyContext());
+    return PolicyContext.around(new BucketSettingsService(objects, auth));
   }
 
   @Override
@@ -64,8 +63,7 @@ public final class BucketSettingsService extends BucketSettingsGrpc.BucketSettin
   private BucketDetails details(String name) {
     try (ReadView view = objects.view()) {
       BucketAccess access = objects.access(view, requester(view));
-      BucketRecord bucket = ObjectQueries.requireBucket(view, name);
-      access.requireRead(bucket);
+      BucketRecord bucket = objects.describe(view, auth.caller(), name);
       return BucketDetails.newBuilder()
           .setBucket(bucket)
           .setMayWrite(access.mayWrite(bucket))
@@ -243,29 +241,8 @@ public final class BucketSettingsService extends BucketSettingsGrpc.BucketSettin
     } else {
       access.requireAdminister(bucket);
     }
-    // As in S3, a policy cannot lock the bucket's owner out of changing it.
-    if (!(action.isOnPolicy() && access.mayAdminister(bucket))) {
-      requireNoDeny(rows, requester.asker().getUser(), PolicyContext.request(action, name));
-    }
+    objects.requireNoDeny(rows, auth.caller(), AccessRequest.of(action, name, ""));
     return requester;
-  }
-
-  private static void requireNoDeny(Rows rows, String user, AccessRequest request) {
-    BucketConfig stored = ObjectQueries.config(rows, request.bucket(), Kind.POLICY);
-    if (stored == null) {
-      return;
-    }
-    BucketPolicy policy;
-    try {
-      policy = BucketPolicy.parse(stored.getDocument().toStringUtf8(), request.bucket());
-    } catch (MalformedPolicyException e) {
-      throw ErrorCode.PERMISSION_DENIED.exception(
-          "permission denied: the bucket's policy is invalid: " + e.getMessage(), e);
-    }
-    if (policy.evaluate(user, request) == BucketPolicy.Decision.DENY) {
-      throw ErrorCode.PERMISSION_DENIED.exception(
-          "permission denied: the bucket's policy denies " + request.action().policyName());
-    }
   }
 
   private Requester requester(Rows rows) {

@@ -1,8 +1,10 @@
 package dev.trivet.api.console;
 
+import dev.trivet.api.auth.Caller;
 import dev.trivet.proto.console.Capacity;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -11,16 +13,20 @@ import dev.trivet.store.Store;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** Adds up what all volumes, buckets, snapshots and the trash hold, from one row for each. */
+/**
+ * Adds up the volumes, buckets, snapshots and trash that a caller may read, from one row for each.
+ */
 final class CapacityTotals {
   private static final int BUCKETS_PER_PAGE = 1000;
 
   private CapacityTotals() {}
 
-  static Capacity of(Store store) {
+  static Capacity of(Store store, Caller caller) {
     try (ReadView view = store.view()) {
-      List<VolumeRecord> volumes = VolumeQueries.volumes(view);
-      List<VolumeRecord> trash = Trash.volumes(view);
+      StorageAccess access = caller.storage(view);
+      List<VolumeRecord> volumes =
+          VolumeQueries.volumes(view).stream().filter(access::mayRead).toList();
+      List<VolumeRecord> trash = Trash.volumes(view).stream().filter(access::mayRead).toList();
       Capacity.Builder totals =
           Capacity.newBuilder()
               .setVolumeCount(volumes.size())
@@ -30,12 +36,14 @@ final class CapacityTotals {
               .setTrashCount(trash.size())
               .setTrashBytes(
                   sum(trash, volume -> volume.getUsedBytes() + volume.getSnapshotBytes()));
-      List<BucketRecord> page = ObjectQueries.buckets(view, BUCKETS_PER_PAGE);
+      List<BucketRecord> page = ObjectQueries.buckets(view, "", access::mayRead, BUCKETS_PER_PAGE);
       while (!page.isEmpty()) {
         totals
             .setBucketCount(totals.getBucketCount() + page.size())
             .setBucketBytes(totals.getBucketBytes() + sum(page, CapacityTotals::usedBytes));
-        page = ObjectQueries.buckets(view, page.getLast().getName(), _ -> true, BUCKETS_PER_PAGE);
+        page =
+            ObjectQueries.buckets(
+                view, page.getLast().getName(), access::mayRead, BUCKETS_PER_PAGE);
       }
       return totals.build();
     }

@@ -1,6 +1,5 @@
 package dev.trivet.api.console;
 
-import com.google.common.base.Suppliers;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
@@ -14,6 +13,8 @@ import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.console.Capacity;
 import dev.trivet.proto.console.ConsoleGrpc;
 import dev.trivet.proto.console.GetOverviewRequest;
+import dev.trivet.proto.console.LogoutRequest;
+import dev.trivet.proto.console.LogoutResponse;
 import dev.trivet.proto.console.Overview;
 import dev.trivet.proto.console.PresignUrlRequest;
 import dev.trivet.proto.console.PresignUrlResponse;
@@ -32,10 +33,10 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
 
   private static final int MAX_CACHED_USERS = 100;
 
-  /** By user, because a verdict names only what the caller who loaded it may see. */
+  /** By user, because both show only what the caller who loaded it may see. */
   private final LoadingCache<String, ClusterStatusResponse> statuses;
 
-  private final Supplier<Capacity> capacity;
+  private final LoadingCache<String, Capacity> capacities;
   private final Store store;
   private final AuthInterceptor auth;
   private final int s3Port;
@@ -50,17 +51,29 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
       AuthInterceptor auth,
       int s3Port,
       InstantSource clock) {
-    this.statuses =
-        CacheBuilder.newBuilder()
-            .maximumSize(MAX_CACHED_USERS)
-            .expireAfterWrite(STATUS_LIFETIME)
-            .build(CacheLoader.from(status::get));
-    this.capacity =
-        Suppliers.memoizeWithExpiration(() -> CapacityTotals.of(store), STATUS_LIFETIME)::get;
+    this.statuses = byUser(status);
+    this.capacities = byUser(() -> CapacityTotals.of(store, auth.caller()));
     this.store = store;
     this.auth = auth;
     this.s3Port = s3Port;
     this.clock = clock;
+  }
+
+  private static <T> LoadingCache<String, T> byUser(Supplier<T> ofCaller) {
+    return CacheBuilder.newBuilder()
+        .maximumSize(MAX_CACHED_USERS)
+        .expireAfterWrite(STATUS_LIFETIME)
+        .build(CacheLoader.from(ofCaller::get));
+  }
+
+  @Override
+  public void logout(LogoutRequest request, StreamObserver<LogoutResponse> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          auth.caller().logOut();
+          return LogoutResponse.getDefaultInstance();
+        });
   }
 
   @Override
@@ -71,10 +84,13 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
   private Overview overview() {
     Overview.Builder overview = Overview.newBuilder().setIsAuthEnabled(auth.isOn());
     boolean isAdmitted = identify(overview);
-    ClusterStatusResponse current = statusOf(overview.getUser());
+    ClusterStatusResponse current = load(statuses, overview.getUser());
     Verdict verdict = current.getVerdict();
     if (isAdmitted) {
-      overview.setStatus(current).setS3Port(s3Port).setCapacity(capacity.get());
+      overview
+          .setStatus(current)
+          .setS3Port(s3Port)
+          .setCapacity(load(capacities, overview.getUser()));
     }
     if (isAdmitted || !verdict.getHasQuorum()) {
       overview.setVerdict(verdict);
@@ -82,9 +98,9 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
     return overview.build();
   }
 
-  private ClusterStatusResponse statusOf(String user) {
+  private static <T> T load(LoadingCache<String, T> cache, String user) {
     try {
-      return statuses.getUnchecked(user);
+      return cache.getUnchecked(user);
     } catch (UncheckedExecutionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

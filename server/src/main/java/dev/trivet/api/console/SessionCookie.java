@@ -1,14 +1,17 @@
 package dev.trivet.api.console;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.gateway.GatewayMethod;
+import dev.trivet.api.gateway.ResponseEncoder;
 import dev.trivet.api.port.http.HttpCall;
-import dev.trivet.api.port.http.HttpListener;
 import dev.trivet.api.port.http.HttpReply;
 import dev.trivet.api.port.http.HttpResponseStream;
 import dev.trivet.proto.etcd.AuthenticateResponse;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import io.netty.handler.codec.http.cookie.DefaultCookie;
@@ -45,7 +48,7 @@ final class SessionCookie {
   Endpoint login(GatewayMethod authenticate) {
     return (call, _, http) ->
         authenticate.start(
-            new Metadata(),
+            asSession(),
             authenticate.jsonRequests(),
             call.body(),
             new Replies.Unary(response -> set(((AuthenticateResponse) response).getToken(), http)),
@@ -53,11 +56,34 @@ final class SessionCookie {
             Context.ROOT.withCancellation());
   }
 
-  Endpoint logout() {
-    return (_, _, http) -> {
-      http.whole(set("", http));
-      return HttpListener.NONE;
-    };
+  private static Metadata asSession() {
+    Metadata metadata = new Metadata();
+    metadata.put(Authentication.SESSION, "1");
+    return metadata;
+  }
+
+  /** Ends the token. The cookie is deleted even if that fails, which the response then reports. */
+  Endpoint logout(GatewayMethod logout) {
+    return (_, credentials, http) ->
+        logout.start(
+            credentials,
+            logout.jsonRequests(),
+            ByteString.copyFromUtf8("{}"),
+            new Deletion(),
+            http,
+            Context.ROOT.withCancellation());
+  }
+
+  private final class Deletion implements ResponseEncoder {
+    @Override
+    public void message(HttpResponseStream http, Message response) {}
+
+    @Override
+    public void close(HttpResponseStream http, Status status, Metadata trailers) {
+      HttpReply deletion = set("", http);
+      HttpReply result = status.isOk() ? deletion : Replies.error(status, trailers);
+      http.whole(new HttpReply(result.status(), Replies.JSON, result.body(), deletion.headers()));
+    }
   }
 
   /** An empty token deletes the cookie. */

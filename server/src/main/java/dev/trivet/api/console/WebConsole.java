@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  *   <li>{@code GET /ui/...}: the page and its scripts.
  *   <li>{@code POST /ui/api/Service/Method}: a gRPC method, as JSON.
  *   <li>{@code POST /ui/activity}: the data of the charts.
- *   <li>{@code POST /ui/login} and {@code /ui/logout}: set and clear the session cookie.
+ *   <li>{@code POST /ui/login} and {@code /ui/logout}: begin and end a session.
  *   <li>{@code GET /ui/download/...} and {@code POST /ui/upload}: contents as plain bytes.
  * </ul>
  */
@@ -62,10 +62,12 @@ public final class WebConsole {
                   "RoleRevokePermission")),
           Map.entry("trivet.v1.StorageAccess", List.of("GetRole", "Grant", "Revoke")),
           Map.entry(
-              "trivet.accesskeys.v1.AccessKeys", List.of("List", "Create", "Delete", "Import")),
+              "trivet.accesskeys.v1.AccessKeys",
+              List.of("List", "Create", "Delete", "Import", "Confirm")),
           Map.entry(
               "trivet.v1.Blobs",
-              List.of("ListBuckets", "CreateBucket", "DeleteBucket", "DeleteBlob")),
+              List.of(
+                  "ListBuckets", "CreateBucket", "DeleteBucket", "DeleteBlob", "SetBucketOwner")),
           Map.entry(
               "trivet.v1.Objects",
               List.of("ListObjects", "ListVersions", "Head", "Copy", "Delete")),
@@ -100,18 +102,6 @@ public final class WebConsole {
   private final RequestGuard guard;
   private final SessionCookie cookie;
   private final List<ServerInterceptor> interceptors;
-
-  /** A console that has no service of its own but this one. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public WebConsole(
-      ConsoleService service,
-      BooleanSupplier isAuthEnabled,
-      Supplier<List<Member>> members,
-      String clusterId,
-      List<ServerInterceptor> interceptors) {
-    this(List.of(service), isAuthEnabled, members, clusterId, interceptors);
-  }
 
   /**
    * @param ownServices those that only the console serves
@@ -148,7 +138,7 @@ public final class WebConsole {
           }
         });
     endpoints.put("login", cookie.login(find(methods, "etcdserverpb.Auth/Authenticate")));
-    endpoints.put("logout", cookie.logout());
+    endpoints.put("logout", cookie.logout(find(methods, "trivet.console.v1.Console/Logout")));
     endpoints.put(
         "activity", new ActivityEndpoint(find(methods, "trivet.monitor.v1.Monitor/GetHistory")));
     endpoints.put("download/file", Downloads.files(find(methods, "trivet.v1.Volumes/ReadFile")));

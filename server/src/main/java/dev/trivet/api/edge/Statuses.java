@@ -89,7 +89,11 @@ public final class Statuses {
       Metadata trailers = remote.getTrailers();
       ErrorCode code = trailers == null ? null : rowNamed(trailers.get(ERROR_NAME));
       if (code != null) {
-        String description = remote.getStatus().getDescription();
+        // A denial's own message says which right is missing.
+        byte[] message =
+            trailers != null && code == ErrorCode.PERMISSION_DENIED ? trailers.get(MESSAGE) : null;
+        String description =
+            message == null ? remote.getStatus().getDescription() : new String(message, UTF_8);
         return code.exception(description == null ? code.text() : description, remote);
       }
     }

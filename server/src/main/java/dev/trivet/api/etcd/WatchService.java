@@ -108,6 +108,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
       long now = System.nanoTime();
       long revision = source.currentRevision();
       for (WatchStream stream : streams) {
+        stream.checkAccess();
         stream.tellProgress(revision);
         stream.notifyIdle(revision, now, idle.toNanos());
       }

@@ -1,6 +1,7 @@
 package dev.trivet.api.etcd;
 
 import dev.trivet.api.auth.Caller;
+import dev.trivet.api.auth.LastingAccess;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.grpc.Bundle;
 import dev.trivet.errors.ErrorCode;
@@ -70,6 +71,12 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private boolean isOver;
 
+  /**
+   * Whether a watcher's access has ended. Nothing is sent any more, and the next tick ends the
+   * stream.
+   */
+  private boolean hasLostAccess;
+
   WatchStream(
       WatchHub hub,
       EventSource source,
@@ -109,48 +116,57 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private void create(WatchCreateRequest request) {
     WatchedKeys keys = WatchedKeys.of(request);
-    String forbidden;
+    LastingAccess access = null;
+    String forbidden = "";
     try {
-      forbidden = forbidden(keys);
-    } catch (TrivetException unknown) {
-      if (leave()) {
-        observer.onError(Statuses.of(unknown));
+      access = caller.requireRead(keys.from(), keys.end());
+    } catch (TrivetException refusal) {
+      if (NOT_NOW.contains(refusal.code().grpcCode())) {
+        reconnect("this node cannot check watch permissions right now; use another node");
+        return;
       }
-      return;
+      forbidden = Statuses.inGo(refusal.code());
     }
     // Read only now: the node may have applied many entries meanwhile, including a compaction.
     long revision = source.currentRevision();
     if (request.getStartRevision() < 0) {
       refuse(revision, source.compactedRevision(), ErrorCode.COMPACTED.text());
-    } else if (forbidden != null) {
+    } else if (access == null) {
       refuse(revision, 0, forbidden);
     } else if (keys.isEmpty()) {
       refuse(revision, 0, "mvcc: watcher range is empty");
     } else {
-      add(request, keys, revision);
+      add(request, keys, revision, access);
     }
   }
 
   /**
-   * etcd's error text if the caller may not watch the keys; otherwise null.
-   *
-   * @throws TrivetException UNREACHABLE if this node cannot decide now, although another may. Not
-   *     NO_LEADER, on which etcd's client permanently abandons all watches of the stream
+   * Ends the stream so that the client creates its watchers again. Not with NO_LEADER, on which
+   * etcd's client permanently abandons them.
    */
-  private @Nullable String forbidden(WatchedKeys keys) {
-    try {
-      caller.requireRead(keys.from(), keys.end());
-      return null;
-    } catch (TrivetException refusal) {
-      if (NOT_NOW.contains(refusal.code().grpcCode())) {
-        throw ErrorCode.UNREACHABLE.exception(
-            "this node cannot check watch permissions right now; use another node", refusal);
-      }
-      return Statuses.inGo(refusal.code());
+  private void reconnect(String reason) {
+    if (leave()) {
+      observer.onError(Statuses.of(ErrorCode.UNREACHABLE.exception(reason)));
     }
   }
 
-  private synchronized void add(WatchCreateRequest request, WatchedKeys keys, long revision) {
+  /**
+   * Ends the stream if a watcher's access has ended. A client that still has a right, as after a
+   * change of its password, logs in again and misses nothing. Must be called periodically.
+   */
+  void checkAccess() {
+    boolean isLost;
+    synchronized (this) {
+      hasLostAccess |= watches.values().stream().anyMatch(each -> each.access.hasEnded());
+      isLost = hasLostAccess;
+    }
+    if (isLost) {
+      reconnect("the login or the permissions of a watch have changed; create it again");
+    }
+  }
+
+  private synchronized void add(
+      WatchCreateRequest request, WatchedKeys keys, long revision, LastingAccess access) {
     if (isOver) {
       return;
     }
@@ -166,7 +182,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       id = nextId++;
     }
     long start = request.getStartRevision() == 0 ? revision + 1 : request.getStartRevision();
-    Watching watching = new Watching(id, request, start);
+    Watching watching = new Watching(id, request, start, access);
     try {
       watching.watch = hub.watch(keys, start, watching);
     } catch (TrivetException e) {
@@ -270,7 +286,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private void send(WatchResponse message) {
-    if (!isOver && order.send(message)) {
+    if (!isOver && !hasLostAccess && order.send(message)) {
       resume();
     }
   }
@@ -331,6 +347,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     /** The first wanted revision. A client resumes after the revision of a progress message. */
     private final long firstRevision;
 
+    private final LastingAccess access;
     private final boolean isWithPrevious;
     private final boolean isFragmenting;
     private final boolean wantsProgress;
@@ -338,8 +355,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     private long heardNanos = System.nanoTime();
     private long sentRevision;
 
-    Watching(long id, WatchCreateRequest request, long firstRevision) {
+    Watching(long id, WatchCreateRequest request, long firstRevision, LastingAccess access) {
       this.id = id;
+      this.access = access;
       this.firstRevision = firstRevision;
       this.isWithPrevious = request.getPrevKv();
       this.isFragmenting = request.getFragment();
@@ -359,7 +377,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     @Override
     public void onEvents(List<KeysChanged> revisions) {
       synchronized (WatchStream.this) {
-        if (watches.get(id) == this) {
+        hasLostAccess |= access.hasEnded();
+        if (watches.get(id) == this && !hasLostAccess) {
           heardNanos = System.nanoTime();
           sentRevision = revisions.getLast().revision();
           WatchStream.this.sentRevision = Math.max(WatchStream.this.sentRevision, sentRevision);

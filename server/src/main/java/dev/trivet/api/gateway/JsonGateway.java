@@ -23,7 +23,7 @@ public final class JsonGateway {
   private static final String API = "etcdserverpb.";
 
   /** The gRPC methods, by the path after the prefix. */
-  private static final Map<String, String> METHODS =
+  public static final Map<String, String> METHODS =
       Map.ofEntries(
           Map.entry("/kv/range", API + "KV/Range"),
           Map.entry("/kv/put", API + "KV/Put"),

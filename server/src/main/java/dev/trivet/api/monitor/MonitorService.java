@@ -133,9 +133,7 @@ final class MonitorService extends MonitorGrpc.MonitorImplBase {
     List<Event> all = new ArrayList<>(own.events(request).getEventsList());
     fromPeers(stub -> stub.getEvents(request)).forEach(each -> all.addAll(each.getEventsList()));
     all.sort(Comparator.comparingLong(Event::getTimeMillis).reversed());
-    return GetEventsResponse.newBuilder()
-        .addAllEvents(all.subList(0, Math.min(all.size(), RecentActivity.MAX_EVENTS)))
-        .build();
+    return GetEventsResponse.newBuilder().addAllEvents(RecentActivity.latestAudit(all)).build();
   }
 
   @Override

@@ -17,13 +17,17 @@ import dev.trivet.proto.monitor.NodeHistory;
 import dev.trivet.proto.monitor.Sample;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * This node's latest samples, events and audit entries, which it also serves to its peers. Audit
- * entries have a list of their own, so that they cannot displace an election. Thread-safe.
+ * entries have a list of their own, so that they cannot displace an election, and changes of access
+ * another, so that routine work cannot displace them. Thread-safe.
  */
 public final class RecentActivity extends MonitorGrpc.MonitorImplBase {
   static final int MAX_SAMPLES = 720;
@@ -33,7 +37,12 @@ public final class RecentActivity extends MonitorGrpc.MonitorImplBase {
   private final InstantSource clock;
   private final Queue<Sample> samples = EvictingQueue.create(MAX_SAMPLES);
   private final Queue<Event> events = EvictingQueue.create(MAX_EVENTS);
-  private final Queue<Event> audit = EvictingQueue.create(MAX_EVENTS);
+  private final Queue<Numbered> audit = EvictingQueue.create(MAX_EVENTS);
+  private final Queue<Numbered> accessAudit = EvictingQueue.create(MAX_EVENTS);
+  private long auditCount;
+
+  /** The number keeps the entries of both lists in order. */
+  private record Numbered(long number, Event event) {}
 
   /** The peer port opens before the API, which supplies these. */
   private volatile Supplier<NodeDiagnostics.Builder> metricsAndSettings =
@@ -53,7 +62,31 @@ public final class RecentActivity extends MonitorGrpc.MonitorImplBase {
   }
 
   synchronized void addAudit(AuditEntry entry) {
-    audit.add(event(Event.Kind.AUDIT, AuditLog.text(entry)).setAudit(entry).build());
+    Event event = event(Event.Kind.AUDIT, AuditLog.text(entry)).setAudit(entry).build();
+    (AuditLog.changesAccess(entry) ? accessAudit : audit).add(new Numbered(auditCount++, event));
+  }
+
+  private synchronized List<Event> auditEvents() {
+    return Stream.concat(audit.stream(), accessAudit.stream())
+        .sorted(Comparator.comparingLong(Numbered::number))
+        .map(Numbered::event)
+        .toList();
+  }
+
+  /**
+   * The latest changes of access and the latest other entries, of a list that has the newest first.
+   */
+  static List<Event> latestAudit(List<Event> entries) {
+    List<Event> latest = new ArrayList<>();
+    int changes = 0;
+    int others = 0;
+    for (Event entry : entries) {
+      int rank = AuditLog.changesAccess(entry.getAudit()) ? ++changes : ++others;
+      if (rank <= MAX_EVENTS) {
+        latest.add(entry);
+      }
+    }
+    return latest;
   }
 
   private Event.Builder event(Event.Kind kind, String text) {
@@ -78,7 +111,7 @@ public final class RecentActivity extends MonitorGrpc.MonitorImplBase {
 
   synchronized GetEventsResponse events(GetEventsRequest request) {
     return GetEventsResponse.newBuilder()
-        .addAllEvents(List.copyOf(request.getAudit() ? audit : events).reversed())
+        .addAllEvents((request.getAudit() ? auditEvents() : List.copyOf(events)).reversed())
         .build();
   }
 

@@ -54,9 +54,9 @@ final class Routes {
   private static final Operation LIST_BUCKETS = plain("ListBuckets", Buckets::list);
 
   /** By method, then a space and the subresource if there is one. */
-  private final Map<String, Operation> ofBuckets = new HashMap<>();
+  final Map<String, Operation> ofBuckets = new HashMap<>();
 
-  private final Map<String, Operation> ofObjects = new HashMap<>();
+  final Map<String, Operation> ofObjects = new HashMap<>();
   private final Set<String> subresources = new HashSet<>();
 
   Routes(BodyReceiver receiver) {

@@ -180,6 +180,10 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
   }
 
   private DeleteVolumeResponse delete(DeleteVolumeRequest request) {
+    boolean isRoot;
+    try (ReadView view = store.view()) {
+      isRoot = authInterceptor.caller().restrictedUser(view) == null;
+    }
     // Below feature level 1 there is no trash, and the field must not enter the log.
     boolean purge = request.getPurge() && read(FeatureLevel::in) >= FeatureLevel.STORAGE_CONTROL;
     Command.Builder command =
@@ -195,6 +199,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     List<VolumeRecord> trash;
     try (ReadView view = store.view()) {
       trash = new ArrayList<>(Trash.volumes(view));
+      trash.removeIf(volume -> !volume.getOwner().equals(trashed.getOwner()) && !isRoot);
     }
     trash.removeIf(volume -> volume.getId() == trashed.getId());
     trash.add(trashed);

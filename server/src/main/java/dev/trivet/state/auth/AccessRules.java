@@ -28,15 +28,23 @@ public final class AccessRules {
   static final String ROOT = "root";
 
   /** Denies everything. Used while the rows are replaced by a snapshot. */
-  public static final AccessRules CLOSED = new AccessRules(true, true, Long.MAX_VALUE, Map.of());
+  public static final AccessRules CLOSED =
+      new AccessRules(true, true, Long.MAX_VALUE, Map.of(), Set.of());
 
   private final boolean isEnabled;
   private final boolean isClosed;
   private final long revision;
   private final Map<String, User> users;
   private final List<String> driverUsers;
+  private final Set<Long> loggedOutTokens;
 
-  private AccessRules(boolean isEnabled, boolean isClosed, long revision, Map<String, User> users) {
+  private AccessRules(
+      boolean isEnabled,
+      boolean isClosed,
+      long revision,
+      Map<String, User> users,
+      Set<Long> loggedOutTokens) {
+    this.loggedOutTokens = loggedOutTokens;
     this.isEnabled = isEnabled;
     this.isClosed = isClosed;
     this.revision = revision;
@@ -49,7 +57,7 @@ public final class AccessRules {
   public static AccessRules of(Rows rows) {
     long revision = Counter.AUTH_REVISION.in(rows);
     if (Counter.AUTH_ENABLED.in(rows) == 0) {
-      return new AccessRules(false, false, revision, Map.of());
+      return new AccessRules(false, false, revision, Map.of(), Set.of());
     }
     Map<String, RoleRecord> roles = new HashMap<>();
     AuthRows.roleRecords(rows).forEach(role -> roles.put(role.getName().toStringUtf8(), role));
@@ -58,10 +66,11 @@ public final class AccessRules {
       users.put(
           user.getName(),
           new User(
+              user.getPassword().getSalt(),
               Set.copyOf(user.getRolesList()),
               user.getRolesList().stream().map(roles::get).filter(Objects::nonNull).toList()));
     }
-    return new AccessRules(true, false, revision, users);
+    return new AccessRules(true, false, revision, users, Set.copyOf(AuthTokens.logouts(rows)));
   }
 
   /** Whether callers must authenticate. */
@@ -78,6 +87,18 @@ public final class AccessRules {
   public boolean hasRole(String user, String role) {
     User known = users.get(user);
     return known != null && known.roleNames.contains(role);
+  }
+
+  /**
+   * Whether a login has been withdrawn: by a logout, a new password or the user's deletion.
+   *
+   * @param salt of the password with which the user logged in
+   * @param tokenId 0 if the token is not stored
+   */
+  public boolean hasEndedLogin(String user, ByteString salt, long tokenId) {
+    User known = users.get(user);
+    return isEnabled
+        && (known == null || !known.salt.equals(salt) || loggedOutTokens.contains(tokenId));
   }
 
   /** The only user with the volume driver's role; null if there is none, or several. */
@@ -129,12 +150,18 @@ public final class AccessRules {
     return refuse(asker, Access.WRITE, key, end);
   }
 
-  /** Whether one of the user's roles has a permission for a volume or bucket. */
-  boolean grantsStorage(String name, StoragePermission.Kind kind, String target, boolean isWrite) {
+  /**
+   * The first of the user's roles with a permission for a volume or bucket; null if none has one.
+   */
+  @Nullable String roleGranting(
+      String name, StoragePermission.Kind kind, String target, boolean isWrite) {
     User user = users.get(name);
-    return user != null
-        && user.roles.stream()
-            .anyMatch(role -> StoragePermissions.allows(role, kind, target, isWrite));
+    for (RoleRecord role : user == null ? List.<RoleRecord>of() : user.roles) {
+      if (StoragePermissions.allows(role, kind, target, isWrite)) {
+        return role.getName().toStringUtf8();
+      }
+    }
+    return null;
   }
 
   private enum Access {
@@ -160,12 +187,14 @@ public final class AccessRules {
 
   /** The permissions of one user. Computed on first use, by the calling thread. */
   private static final class User {
+    private final ByteString salt;
     private final Set<String> roleNames;
     private final List<RoleRecord> roles;
     private volatile @Nullable Grants reads;
     private volatile @Nullable Grants writes;
 
-    User(Set<String> roleNames, List<RoleRecord> roles) {
+    User(ByteString salt, Set<String> roleNames, List<RoleRecord> roles) {
+      this.salt = salt;
       this.roleNames = roleNames;
       this.roles = roles;
     }

@@ -3,6 +3,7 @@ package dev.trivet.state.auth;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.etcd.AuthRoleGrantPermissionRequest;
 import dev.trivet.proto.etcd.AuthRoleRevokePermissionRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
@@ -65,6 +66,8 @@ public final class AuthCommands {
           REVOKE_PERMISSION,
           GRANT_STORAGE,
           REVOKE_STORAGE,
+          END_TOKEN,
+          RAISE_FEATURE_LEVEL,
           RESTORE ->
           true;
       case RESTORE_STEP -> command.getRestoreStep().hasFinish();
@@ -105,6 +108,7 @@ public final class AuthCommands {
         case RENEW_TOKEN -> {
           return AuthTokens.renew(context, command.getRenewToken());
         }
+        case END_TOKEN -> AuthTokens.logOut(context, command.getEndToken().getId());
         default -> throw new IllegalArgumentException("not of users: " + command.getKindCase());
       }
     } catch (TrivetException refusal) {
@@ -113,6 +117,20 @@ public final class AuthCommands {
     return Outcome.newBuilder()
         .setAuth(AuthResult.newBuilder().setRevision(context.get(Counter.REVISION)))
         .build();
+  }
+
+  /**
+   * Brings the stored tokens, keys and owners in line with feature level 10, which has just begun.
+   */
+  public static void beginLevelTen(EntryContext context) {
+    AuthTokens.hashAll(context);
+    // A standby's rows stay those of its backup.
+    if (context.get(Counter.STANDBY) == 0) {
+      Owners.passToRoot(context, owner -> AuthRows.user(context.rows(), owner) == null);
+      if (context.get(Counter.AUTH_ENABLED) == 0) {
+        AccessKeyTable.unconfirmAll(context);
+      }
+    }
   }
 
   private void enable() {
@@ -127,6 +145,18 @@ public final class AuthCommands {
       throw ErrorCode.ROOT_ROLE_NOT_GRANTED.exception();
     }
     context.set(Counter.AUTH_ENABLED, 1);
+    if (AuthRows.hasStorageRoles(context.rows()) && context.get(Counter.STANDBY) == 0) {
+      // What was stored until now is not for older users either, unless they were given the role.
+      AuthRows.forEach(
+          context.rows(),
+          Table.AUTH_USER,
+          UserRecord.parser(),
+          user -> {
+            if (!user.getListsAllRoles()) {
+              write(without(AuthRows.withAllRoles(context.rows(), user), StorageRoles.UNOWNED));
+            }
+          });
+    }
   }
 
   private void disable() {
@@ -143,7 +173,10 @@ public final class AuthCommands {
       throw ErrorCode.USER_EXISTS.exception();
     }
     requireRoom("users", context.get(Counter.AUTH_USERS), MAX_USERS);
-    UserRecord.Builder user = UserRecord.newBuilder().setName(request.getName());
+    UserRecord.Builder user =
+        UserRecord.newBuilder()
+            .setName(request.getName())
+            .setListsAllRoles(AuthRows.hasStorageRoles(context.rows()));
     if (request.hasPassword()) {
       user.setPassword(request.getPassword());
     }
@@ -161,6 +194,9 @@ public final class AuthCommands {
     context.set(Counter.AUTH_USERS, context.get(Counter.AUTH_USERS) - 1);
     AuthTokens.endOf(context, name);
     AccessKeyTable.deleteAllOf(context, name);
+    if (AuthRows.hasStorageRoles(context.rows())) {
+      Owners.passToRoot(context, name::equals);
+    }
     changed();
   }
 
@@ -176,8 +212,8 @@ public final class AuthCommands {
   private void grantRole(AuthUserGrantRoleRequest request) {
     UserRecord user = requireUser(request.getUser());
     String role = request.getRole();
-    // The role root need not exist to be granted.
-    if (!role.equals(AccessRules.ROOT)) {
+    // The role root and the built-in ones need not exist to be granted.
+    if (!role.equals(AccessRules.ROOT) && !AuthQueries.isBuiltIn(context.rows(), role)) {
       var _ = requireRole(role);
     }
     if (user.getRolesList().contains(role)) {
@@ -230,7 +266,8 @@ public final class AuthCommands {
         context.rows(),
         Table.AUTH_USER,
         UserRecord.parser(),
-        user -> {
+        stored -> {
+          UserRecord user = AuthRows.withAllRoles(context.rows(), stored);
           if (user.getRolesList().contains(name)) {
             write(without(user, name));
           }
@@ -269,7 +306,8 @@ public final class AuthCommands {
   private void changeStorage(
       RoleStoragePermission request, BiFunction<RoleRecord, StoragePermission, RoleRecord> change) {
     RoleRecord role =
-        change.apply(AuthQueries.role(context.rows(), request.getRole()), request.getPermission());
+        change.apply(
+            AuthQueries.addedRole(context.rows(), request.getRole()), request.getPermission());
     context.rows().put(Table.AUTH_ROLE, role.getName().toByteArray(), role.toByteArray());
     changed();
   }

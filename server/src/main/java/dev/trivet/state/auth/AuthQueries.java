@@ -2,6 +2,7 @@ package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.RoleRecord;
@@ -45,11 +46,8 @@ public final class AuthQueries {
    * @throws dev.trivet.errors.TrivetException ROLE_NOT_FOUND
    */
   public static List<Permission> permissionsOf(Rows rows, String role) {
-    var known = AuthRows.role(rows, role);
-    if (known == null) {
-      throw ErrorCode.ROLE_NOT_FOUND.exception();
-    }
-    return role.equals(AccessRules.ROOT) ? List.of(EVERYTHING) : known.getKeyPermissionList();
+    RoleRecord known = role(rows, role);
+    return role.equals(AccessRules.ROOT) ? List.of(EVERYTHING) : known.getKeyPermissionsList();
   }
 
   /**
@@ -58,6 +56,16 @@ public final class AuthQueries {
    * @throws dev.trivet.errors.TrivetException ROLE_NOT_FOUND
    */
   public static RoleRecord role(Rows rows, String name) {
+    return isBuiltIn(rows, name) && AuthRows.roleRecord(rows, name) == null
+        ? RoleRecord.newBuilder().setName(ByteString.copyFromUtf8(name)).build()
+        : addedRole(rows, name);
+  }
+
+  static boolean isBuiltIn(Rows rows, String role) {
+    return StorageRoles.ALL.contains(role) && AuthRows.hasStorageRoles(rows);
+  }
+
+  static RoleRecord addedRole(Rows rows, String name) {
     RoleRecord role = AuthRows.roleRecord(rows, name);
     if (role == null) {
       throw ErrorCode.ROLE_NOT_FOUND.exception();

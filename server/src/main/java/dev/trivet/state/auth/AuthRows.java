@@ -4,16 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.etcd.Role;
 import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.TokenRecord;
 import dev.trivet.proto.log.UserRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +34,28 @@ final class AuthRows {
   }
 
   static @Nullable UserRecord user(Rows rows, String name) {
-    return find(rows, Table.AUTH_USER, nameKey(name), UserRecord.parser());
+    UserRecord stored = find(rows, Table.AUTH_USER, nameKey(name), UserRecord.parser());
+    return stored == null ? null : withAllRoles(rows, stored);
+  }
+
+  /** Whether creating storage, and using any without an owner, need one of {@link StorageRoles}. */
+  static boolean hasStorageRoles(Rows rows) {
+    return FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_7;
+  }
+
+  /**
+   * A user from an older level keeps its rights as roles. They are added when the row is read,
+   * because a backup or a standby's update can bring such a row at any time.
+   */
+  static UserRecord withAllRoles(Rows rows, UserRecord stored) {
+    if (stored.getListsAllRoles() || !hasStorageRoles(rows)) {
+      return stored;
+    }
+    Set<String> roles = new TreeSet<>(stored.getRolesList());
+    if (!roles.contains(AccessRules.ROOT)) {
+      roles.addAll(StorageRoles.ALL);
+    }
+    return stored.toBuilder().clearRoles().addAllRoles(roles).setListsAllRoles(true).build();
   }
 
   static @Nullable Role role(Rows rows, String name) {
@@ -52,7 +77,9 @@ final class AuthRows {
 
   /** By name. */
   static List<UserRecord> users(Rows rows) {
-    return all(rows, Table.AUTH_USER, UserRecord.parser());
+    return all(rows, Table.AUTH_USER, UserRecord.parser()).stream()
+        .map(user -> withAllRoles(rows, user))
+        .toList();
   }
 
   /** By name. */

@@ -1,5 +1,9 @@
 package dev.trivet.state.auth;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.AuthResult;
 import dev.trivet.proto.log.HashedPassword;
@@ -8,11 +12,15 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RenewToken;
 import dev.trivet.proto.log.TokenRecord;
 import dev.trivet.proto.log.UserRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A token expires 300 seconds of log time after it was issued or renewed, identically on all
  * nodes. Nodes propose renewals for tokens that are in use.
+ *
+ * <p>From feature level 10 on, the log and the store hold only the hash of a token's letters.
  */
 public final class AuthTokens {
   /** As etcd's {@code --auth-token-ttl}. */
@@ -31,7 +41,66 @@ public final class AuthTokens {
   /** Issuing a token costs a slow hash, so this many are not issued by accident within one TTL. */
   static final int MAX_TOKENS = 50_000;
 
+  /** The row with the ids of the latest logouts, oldest first. */
+  private static final byte[] LOGOUTS = "auth-logouts".getBytes(US_ASCII);
+
+  /** An open watch looks at them ten times a second, and each has cost a login. */
+  private static final int MAX_LOGOUTS = 256;
+
   private AuthTokens() {}
+
+  /**
+   * The stored form of a token's letters. They are random, so a fast hash without a salt is enough.
+   */
+  public static ByteString hash(String secret) {
+    return ByteString.copyFrom(Hashing.sha256().hashString(secret, US_ASCII).asBytes());
+  }
+
+  /** The hash of a stored token's letters, at any feature level. */
+  public static ByteString hashOf(TokenRecord token) {
+    return token.getSecret().isEmpty() ? token.getSecretSha256() : hash(token.getSecret());
+  }
+
+  private static TokenRecord hashed(TokenRecord token) {
+    return token.toBuilder().clearSecret().setSecretSha256(hashOf(token)).build();
+  }
+
+  static void hashAll(EntryContext context) {
+    AuthRows.forEach(
+        context.rows(),
+        Table.AUTH_TOKEN,
+        TokenRecord.parser(),
+        token ->
+            context
+                .rows()
+                .put(
+                    Table.AUTH_TOKEN,
+                    AuthRows.tokenKey(token.getId()),
+                    hashed(token).toByteArray()));
+  }
+
+  /** Ends a token, and remembers that it did not just expire. */
+  static void logOut(EntryContext context, long id) {
+    TokenRecord token = AuthRows.token(context.rows(), id);
+    if (token != null) {
+      end(context, token);
+      List<Long> ids = logouts(context.rows());
+      ids.add(id);
+      List<Long> latest = ids.subList(Math.max(0, ids.size() - MAX_LOGOUTS), ids.size());
+      ByteBuffer row = ByteBuffer.allocate(latest.size() * Long.BYTES);
+      latest.forEach(row::putLong);
+      context.rows().put(Table.META, LOGOUTS, row.array());
+    }
+  }
+
+  static List<Long> logouts(Rows rows) {
+    List<Long> ids = new ArrayList<>();
+    byte[] row = rows.get(Table.META, LOGOUTS);
+    for (int at = 0; row != null && at < row.length; at += Long.BYTES) {
+      ids.add(ByteBuffer.wrap(row).getLong(at));
+    }
+    return ids;
+  }
 
   static Outcome issue(EntryContext context, IssueToken command) {
     if (context.get(Counter.AUTH_ENABLED) == 0) {
@@ -48,10 +117,13 @@ public final class AuthTokens {
         TokenRecord.newBuilder()
             .setId(context.next(Counter.AUTH_TOKEN_ID))
             .setSecret(command.getSecret())
+            .setSecretSha256(command.getSecretSha256())
             .setUser(command.getUser())
             .build();
     context.next(Counter.AUTH_TOKENS);
-    write(context, token);
+    write(
+        context,
+        FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_7 ? hashed(token) : token);
     return Outcome.newBuilder()
         .setAuth(
             AuthResult.newBuilder()

@@ -60,6 +60,16 @@ public final class BucketAccess {
     require(mayAdminister(bucket), "configure bucket " + bucket.getName());
   }
 
+  public void requireNewBucket() {
+    requireUser("create a bucket");
+    own.requireNewBucket();
+  }
+
+  /** Why the caller's own rights let it read or write a bucket, in a few words. */
+  public String reasonFor(BucketRecord bucket, boolean isWrite) {
+    return own.reasonFor(bucket, isWrite);
+  }
+
   public void requireUser(String action) {
     require(isUser(), action);
   }

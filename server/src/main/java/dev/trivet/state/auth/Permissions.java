@@ -89,6 +89,8 @@ public final class Permissions {
           MUTATE_VOLUME ->
           rules.refuseUser(asker);
       case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> rules.refuseUser(asker);
+      case UPDATE_ACCESS_KEY ->
+          command.getUpdateAccessKey().getConfirm() ? rules.refuseRoot(asker) : null;
       // BucketAccess decides about buckets, because a policy may admit anonymous callers.
       case OBJECT ->
           command.getObject().hasTransaction()
@@ -130,7 +132,7 @@ public final class Permissions {
                   && RestoreJobs.active(rows, command.getRestoreStep().getJob()) == null
               ? null
               : rules.refuseRoot(asker);
-      // Nodes propose these on their own, or after they have verified a password.
+      // Nodes propose these on their own, or after they have verified a password or token.
       case TAKE_LEADERSHIP,
           RAISE_FEATURE_LEVEL,
           EXPIRE_DUE,
@@ -144,7 +146,8 @@ public final class Permissions {
           GIVE_UP_PLACE,
           LAYOUT,
           ISSUE_TOKEN,
-          RENEW_TOKEN ->
+          RENEW_TOKEN,
+          END_TOKEN ->
           null;
       case KIND_NOT_SET -> null;
     };

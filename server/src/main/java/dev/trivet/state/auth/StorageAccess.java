@@ -1,6 +1,8 @@
 package dev.trivet.state.auth;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.internal.DriverRole;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
@@ -16,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * What one caller may do with volumes and buckets.
  *
  * <p>A caller has full access if authentication is off, if storage access is set to open, if it has
- * the root role, or if the volume or bucket is its own or has no owner. Otherwise it needs a role
- * with a permission for the name. Below feature level 1 nothing has an owner, so every user has
- * full access.
+ * the root role, or if the volume or bucket is its own. Otherwise it needs a role with a permission
+ * for the name. Creating one, and using one without an owner, need one of {@link StorageRoles};
+ * below feature level 10, every user may do both.
  *
  * <p>The {@code require} methods throw {@code PERMISSION_DENIED}. That the caller is a valid user
  * must have been checked before. Valid as long as the rows are.
@@ -95,9 +97,63 @@ public final class StorageAccess {
     require(mayWrite(bucket), "change bucket " + bucket.getName());
   }
 
+  public void requireNewVolume() {
+    require(mayCreateVolumes(), "create volumes" + remedy(StorageRoles.VOLUME_CREATOR));
+  }
+
+  public void requireNewBucket() {
+    require(
+        hasRight(StorageRoles.BUCKET_CREATOR),
+        "create buckets" + remedy(StorageRoles.BUCKET_CREATOR));
+  }
+
+  /**
+   * Only a caller who could create a volume without a quota may raise one.
+   *
+   * @param quotaBytes 0 for no limit
+   */
+  public void requireQuota(VolumeRecord volume, long quotaBytes) {
+    // Without a sign, 0 minus one is the highest.
+    boolean isRaised = Long.compareUnsigned(quotaBytes - 1, volume.getQuotaBytes() - 1) > 0;
+    require(
+        !isRaised || mayCreateVolumes(),
+        "raise the quota of volume " + volume.getName() + remedy(StorageRoles.VOLUME_CREATOR));
+  }
+
+  private boolean mayCreateVolumes() {
+    return hasRight(StorageRoles.VOLUME_CREATOR)
+        || rules.hasRole(caller.getUser(), DriverRole.NAME);
+  }
+
+  private String remedy(String role) {
+    return "; root can allow it with 'trivet user grant-role "
+        + caller.getUser()
+        + " "
+        + role
+        + "'";
+  }
+
+  /** Why the caller may read or write a bucket, in a few words. It must have that right. */
+  public String reasonFor(BucketRecord bucket, boolean isWrite) {
+    String user = caller.getUser();
+    if (bucket.getOwner().equals(user)) {
+      return "owner";
+    }
+    if (isUnrestricted()) {
+      return rules.hasRole(user, AccessRules.ROOT) ? "role root" : "storage access is open";
+    }
+    return isUnrestrictedFor(bucket.getOwner())
+        ? "the bucket has no owner"
+        : "role "
+            + rules.roleGranting(user, StoragePermission.Kind.BUCKET, bucket.getName(), isWrite);
+  }
+
   /** The session must be the caller's own. */
   public void requireHolder(SessionRecord session) {
-    require(isUnrestrictedFor(session.getUser()), "use a session of another user");
+    // A session from before authentication has no user. Access to its volume decides.
+    require(
+        session.getUser().isEmpty() || isUnrestrictedFor(session.getUser()),
+        "use a session of another user");
   }
 
   /** The session must be the caller's own, and the caller must still be allowed to read. */
@@ -125,14 +181,30 @@ public final class StorageAccess {
   }
 
   private boolean may(StoragePermission.Kind kind, String name, String owner, boolean isWrite) {
-    return isUnrestrictedFor(owner) || rules.grantsStorage(caller.getUser(), kind, name, isWrite);
+    // The driver also gets the volumes that root creates.
+    boolean isDrivers =
+        owner.isEmpty()
+            && kind == StoragePermission.Kind.VOLUME
+            && rules.hasRole(caller.getUser(), DriverRole.NAME);
+    return isDrivers
+        || isUnrestrictedFor(owner)
+        || rules.roleGranting(caller.getUser(), kind, name, isWrite) != null;
   }
 
   boolean isUnrestrictedFor(String owner) {
     return owner.isEmpty()
-        || owner.equals(caller.getUser())
-        || rules.refuseRoot(caller) == null
-        || Counter.STORAGE_OPEN.in(rows) != 0;
+        ? hasRight(StorageRoles.UNOWNED)
+        : owner.equals(caller.getUser()) || isUnrestricted();
+  }
+
+  private boolean hasRight(String builtInRole) {
+    return isUnrestricted()
+        || !AuthRows.hasStorageRoles(rows)
+        || rules.hasRole(caller.getUser(), builtInRole);
+  }
+
+  private boolean isUnrestricted() {
+    return rules.refuseRoot(caller) == null || Counter.STORAGE_OPEN.in(rows) != 0;
   }
 
   private void require(boolean isAllowed, String action) {

@@ -69,6 +69,13 @@ public final class FeatureLevel {
 
   /** The lowest level at which a command may enter the log. */
   public static int requiredBy(Command command) {
+    if (command.hasEndToken()
+        || command.hasUpdateAccessKey()
+        || !command.getIssueToken().getSecretSha256().isEmpty()
+        || !command.getCreateAccessKey().getSettings().getBucket().isEmpty()
+        || command.getCreateAccessKey().getSettings().getLifetimeMillis() != 0) {
+      return VERSION_0_7;
+    }
     if (command.getUpdateVolume().hasStackOptions()
         || command.getVolumeSnapshot().hasFlush()
         || command.getRenewSession().getFlushed() != 0

@@ -6,6 +6,7 @@ import dev.trivet.proto.blobs.Conditions;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Precondition;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Evaluates {@link Conditions}. Source: RFC 9110, section 13, and S3's conditional requests. */
@@ -65,5 +66,17 @@ public final class ObjectConditions {
 
   private static boolean matches(List<String> etags, Manifest object) {
     return etags.contains("*") || etags.contains(Manifests.etag(object));
+  }
+
+  /** The outcome of such conditions confirms a guess of the object's MD5, size or time. */
+  public static boolean revealMoreThanExistence(Conditions conditions) {
+    return Stream.concat(
+                conditions.getIfMatchList().stream(), conditions.getIfNoneMatchList().stream())
+            .anyMatch(etag -> !etag.equals("*"))
+        || !conditions.toBuilder()
+            .clearIfMatch()
+            .clearIfNoneMatch()
+            .build()
+            .equals(Conditions.getDefaultInstance());
   }
 }

@@ -279,6 +279,11 @@ public final class VolumeCommands {
         : updated;
   }
 
+  /** Changes the owner of a volume, which may be in the trash. */
+  public static void setOwner(EntryContext context, VolumeRecord volume, String owner) {
+    var _ = write(context, volume.toBuilder().setOwner(owner).build());
+  }
+
   private static void record(VolumeRecord.Builder volume, StackOptions options) {
     List<StackOptions> others =
         volume.getStackOptionsList().stream()

@@ -9,7 +9,7 @@ import dev.trivet.api.accesskeys.SecretKeys;
 import dev.trivet.api.accesskeys.StoredCredentials;
 import dev.trivet.api.s3.auth.Credential;
 import dev.trivet.api.s3.auth.Identity;
-import dev.trivet.api.s3.auth.KeyScope;
+import dev.trivet.api.s3.policy.KeyScope;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
@@ -21,6 +21,7 @@ import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthUserDeleteRequest;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ final class AccessKeysTest {
     AccessKey key = root.create(of("key owner").setReadOnly(true).setBucketPrefix("logs-").build());
 
     Identity identity =
-        new Identity("key owner", key.getAccessKeyId(), new KeyScope(true, "logs-"));
+        new Identity("key owner", key.getAccessKeyId(), new KeyScope(true, "logs-", ""));
     for (ApiNode node : cluster.nodes.nodes) {
       assertThat(find(node, key)).isEqualTo(new Credential(identity, key.getSecretAccessKey()));
     }
@@ -136,7 +137,8 @@ final class AccessKeysTest {
 
   private static @Nullable Credential find(ApiNode node, AccessKey key) {
     SecretKeys secretKeys = new SecretKeys(ClusterSecret.NONE, new SecureRandom());
-    return new StoredCredentials(node.replica, node.store, secretKeys).find(key.getAccessKeyId());
+    return new StoredCredentials(node.replica, node.store, secretKeys, InstantSource.system())
+        .find(key.getAccessKeyId());
   }
 
   private static CreateAccessKeyRequest.Builder of(String user) {

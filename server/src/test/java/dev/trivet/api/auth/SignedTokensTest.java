@@ -15,6 +15,7 @@ import dev.trivet.proto.etcd.AuthStatusResponse;
 import dev.trivet.proto.etcd.AuthUserAddRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.AuthUserListRequest;
+import dev.trivet.proto.etcd.AuthenticateRequest;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.LeaseGrantRequest;
 import dev.trivet.proto.etcd.LeaseGrpc;
@@ -92,6 +93,22 @@ final class SignedTokensTest {
                 KVGrpc.newBlockingStub(GuardedCluster.withToken(node, token)).range(KEY).getCount())
             .isOne();
       }
+    }
+  }
+
+  @Test
+  void aConsoleSessionGetsAStoredTokenThatALogoutEndsOnEveryMember() {
+    String token =
+        AuthGrpc.newBlockingStub(
+                GuardedCluster.with(cluster.nodes.getFirst(), Authentication.SESSION.name(), "1"))
+            .authenticate(AuthenticateRequest.newBuilder().setName("root").setPassword("r").build())
+            .getToken();
+    cluster.nodes.forEach(node -> assertThat(get(node, token)).isNotNull());
+
+    cluster.nodes.getLast().guard.logOut(token);
+
+    for (ApiNode node : cluster.nodes) {
+      await().untilAsserted(() -> assertThatThrownBy(() -> get(node, token)).hasMessage(INVALID));
     }
   }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.TestUsers;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.GetAttributesRequest;
@@ -105,6 +107,7 @@ final class MonitoringTest {
     node.enableAuthentication();
     Channel root = node.as("root");
     Channel alice = node.as("alice");
+    TestUsers.grant(root, "alice", StorageRoles.VOLUME_CREATOR);
     create(root, "roots", 0);
     create(alice, "alices", 0);
     use(root, "roots");

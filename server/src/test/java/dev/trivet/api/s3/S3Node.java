@@ -4,12 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.trivet.Ports;
 import dev.trivet.api.TestUsers;
+import dev.trivet.api.port.Served;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
+import dev.trivet.proto.accesskeys.ConfirmAccessKeyRequest;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
+import dev.trivet.store.Store;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
@@ -105,10 +109,21 @@ final class S3Node implements AutoCloseable {
             .create(CreateAccessKeyRequest.newBuilder().setUser(user).build()));
   }
 
-  /** Adds root and these users, enables authentication, and returns root's channel. */
+  /**
+   * Adds root and these users, who may create buckets. Enables authentication, and returns root's
+   * channel.
+   */
   Channel enableAuthentication(String... users) {
     TestUsers.enableAuthentication(channel, users);
-    return TestUsers.as(channel, "root");
+    Channel root = TestUsers.as(channel, "root");
+    for (String user : users) {
+      TestUsers.grant(root, user, StorageRoles.BUCKET_CREATOR);
+    }
+    var _ =
+        AccessKeysGrpc.newBlockingStub(root)
+            .confirm(
+                ConfirmAccessKeyRequest.newBuilder().setAccessKeyId(key.accessKeyId()).build());
+    return root;
   }
 
   /** Sets a policy of these statements, in which ARN stands for the bucket's. */
@@ -133,6 +148,14 @@ final class S3Node implements AutoCloseable {
 
   ManagedChannel grpc() {
     return channel;
+  }
+
+  Served served() {
+    return cluster.served("n1");
+  }
+
+  Store store() {
+    return cluster.store("n1");
   }
 
   int port() {

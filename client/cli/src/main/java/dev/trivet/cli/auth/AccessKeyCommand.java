@@ -5,6 +5,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import java.time.Instant;
@@ -22,13 +23,22 @@ import picocli.CommandLine.Parameters;
 public final class AccessKeyCommand {
   @Command(
       name = "create",
-      footer = "Example: trivet access-key create alice --read-only --bucket-prefix logs-",
+      footer = "Example: trivet access-key create --bucket photos --expires 90d",
       description =
-          "Create a key with a user's rights, or fewer. The secret key is shown only once.")
+          "Create a key for one bucket, or with a user's rights. The secret key is shown only once.")
   int create(
-      @Mixin Connection connection, @Mixin Output output, @Mixin AccessKeySettings settings) {
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Mixin AccessKeySettings settings,
+      @Parameters(
+              paramLabel = "USER",
+              arity = "0..1",
+              defaultValue = "",
+              description = "The key has at most this user's rights. Default with --bucket: you.")
+          String user) {
+    CreateAccessKeyRequest request = settings.request(user);
     try (TrivetClient client = connection.connect()) {
-      AccessKey key = client.access().createAccessKey(settings.request());
+      AccessKey key = client.access().createAccessKey(request);
       output.show(
           () -> key,
           () -> List.of(key.getAccessKeyId(), key.getSecretAccessKey()),
@@ -61,6 +71,11 @@ public final class AccessKeyCommand {
       @Mixin Output output,
       @Mixin AccessKeySettings settings,
       @Parameters(
+              index = "0",
+              paramLabel = "USER",
+              description = "The user; any name while authentication is off.")
+          String user,
+      @Parameters(
               index = "1",
               paramLabel = "FILE",
               arity = "0..1",
@@ -68,7 +83,7 @@ public final class AccessKeyCommand {
               description = "The file with the key. Default: standard input.")
           String file) {
     ImportAccessKeyRequest request =
-        CredentialsText.read(file).setSettings(settings.request()).build();
+        CredentialsText.read(file).setSettings(settings.request(user)).build();
     try (TrivetClient client = connection.connect()) {
       AccessKey key = client.access().importAccessKey(request);
       output.show(
@@ -101,7 +116,23 @@ public final class AccessKeyCommand {
       output.show(
           () -> ListAccessKeysResponse.newBuilder().addAllKeys(keys),
           () -> keys.stream().map(AccessKey::getAccessKeyId).toList(),
-          () -> table(keys).print(output));
+          () -> table(keys, client.access().isEnabled()).print(output));
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "confirm",
+      footer = "Example: trivet access-key confirm TKQ4ZJ7M2XW5RB6NHD3C",
+      description = "Let keys work that were created while authentication was off.")
+  int confirm(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Parameters(paramLabel = "ID", arity = "1..*", description = "The access key ids.")
+          List<String> ids) {
+    try (TrivetClient client = connection.connect()) {
+      ids.forEach(client.access()::confirmAccessKey);
+      output.done("confirmed " + String.join(", ", ids));
       return 0;
     }
   }
@@ -121,18 +152,43 @@ public final class AccessKeyCommand {
     }
   }
 
-  private static Table table(List<AccessKey> keys) {
-    Table table = new Table("ID", "USER", "ACCESS", "BUCKETS", "CREATED", "STATUS", "DESCRIPTION");
+  private static Table table(List<AccessKey> keys, boolean hasAuthentication) {
+    Table table =
+        new Table(
+            "ID",
+            "USER",
+            "ACCESS",
+            "BUCKETS",
+            "CREATED",
+            "EXPIRES",
+            "LAST USED",
+            "STATUS",
+            "DESCRIPTION");
     for (AccessKey key : keys) {
       table.row(
           key.getAccessKeyId(),
           key.getUser(),
           key.getReadOnly() ? "read" : "read-write",
-          key.getBucketPrefix() + "*",
-          Instant.ofEpochSecond(key.getCreatedMillis() / 1000),
-          key.getStatus().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+          key.getBucket().isEmpty() ? key.getBucketPrefix() + "*" : key.getBucket(),
+          time(key.getCreatedMillis()),
+          time(key.getExpiresMillis()),
+          time(key.getLastUsedMillis()),
+          status(key, hasAuthentication, Instant.now()),
           key.getDescription().replaceAll("\\p{Cc}", " "));
     }
     return table;
+  }
+
+  private static String time(long millis) {
+    return millis == 0 ? "-" : Instant.ofEpochSecond(millis / 1000).toString();
+  }
+
+  private static String status(AccessKey key, boolean hasAuthentication, Instant now) {
+    if (key.getExpiresMillis() != 0 && key.getExpiresMillis() <= now.toEpochMilli()) {
+      return "expired";
+    }
+    return key.getIsUnconfirmed() && hasAuthentication
+        ? "unconfirmed"
+        : key.getStatus().name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -1,17 +1,25 @@
 package dev.trivet.cli.auth;
 
+import dev.trivet.cli.options.Quantities;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.settings.OfOneCommand;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
-/** The user and the restrictions of a new access key. */
+/** The restrictions of a new access key. */
 final class AccessKeySettings implements OfOneCommand {
-  @Parameters(
-      index = "0",
-      paramLabel = "USER",
-      description = "The user; any name while authentication is off.")
-  private String user = "";
+  @Option(
+      names = "--bucket",
+      paramLabel = "NAME",
+      description = "The key is valid only for the objects of this bucket, which must exist.")
+  private @Nullable String bucket;
+
+  @Option(
+      names = "--expires",
+      paramLabel = "DURATION",
+      description = "The key stops working after this time, such as 90d.")
+  private @Nullable String expires;
 
   @Option(names = "--read-only", description = "The key cannot change anything.")
   private boolean isReadOnly;
@@ -25,9 +33,24 @@ final class AccessKeySettings implements OfOneCommand {
   @Option(names = "--description", paramLabel = "TEXT", description = "What the key is for.")
   private String description = "";
 
-  CreateAccessKeyRequest request() {
+  CreateAccessKeyRequest request(String user) {
+    if (user.isEmpty() && bucket == null) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give --bucket NAME, or a USER");
+    }
+    long lifetimeMillis =
+        expires == null ? 0 : Quantities.durationWithUnit("--expires", expires).toMillis();
+    if (expires != null && lifetimeMillis <= 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--expires must be positive; leave it out for a key that does not expire");
+    }
+    // An unset shell variable must not yield a key for all buckets.
+    if (bucket != null && bucket.isBlank()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--bucket is empty");
+    }
     return CreateAccessKeyRequest.newBuilder()
         .setUser(user)
+        .setBucket(bucket == null ? "" : bucket)
+        .setLifetimeMillis(lifetimeMillis)
         .setReadOnly(isReadOnly)
         .setBucketPrefix(bucketPrefix)
         .setDescription(description)

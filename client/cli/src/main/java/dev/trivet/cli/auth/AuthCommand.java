@@ -4,12 +4,10 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.etcd.AuthStatusResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -18,6 +16,9 @@ import picocli.CommandLine.Mixin;
     description = "Enable or disable authentication.",
     synopsisSubcommandLabel = "COMMAND")
 public final class AuthCommand {
+  /** From this feature level on, enabling closes what was made before. */
+  private static final int CLOSING_LEVEL = 10;
+
   @Command(
       name = "enable",
       description =
@@ -28,7 +29,7 @@ public final class AuthCommand {
       if (!client.access().isEnabled()) {
         grantRoot(client);
         // Read first: afterwards this client may have no credentials.
-        List<String> warnings = accessKeyWarnings(client);
+        List<String> warnings = warnings(client);
         client.access().enable();
         warnings.forEach(output::hint);
       }
@@ -65,34 +66,38 @@ public final class AuthCommand {
     }
   }
 
-  /** Anyone could create an access key for any user while authentication was off. */
-  private static List<String> accessKeyWarnings(TrivetClient client) {
-    List<AccessKey> keys;
-    try {
-      keys = client.access().accessKeys("");
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.UNIMPLEMENTED) {
-        throw e;
-      }
-      // Version 0.1 has no access keys.
-      return List.of();
-    }
-    if (keys.isEmpty()) {
-      return List.of();
-    }
-    Set<String> users = Set.copyOf(client.access().users());
+  /**
+   * Names what applications lose: keys that anyone could have created, and data without an owner.
+   */
+  private static List<String> warnings(TrivetClient client) {
+    boolean closes = client.cluster().status().getFeatureLevel() >= CLOSING_LEVEL;
     List<String> lines = new ArrayList<>();
-    lines.add(
-        "warning: these S3 access keys stay valid, and anyone could create one while authentication was off:");
-    for (AccessKey key : keys) {
-      lines.add(
-          "  %s of user %s%s"
-              .formatted(
-                  key.getAccessKeyId(),
-                  key.getUser().replaceAll("\\p{Cc}", " "),
-                  users.contains(key.getUser()) ? "" : " (works once that user is added)"));
+    for (AccessKey key : client.access().accessKeys("")) {
+      if (key.getIsUnconfirmed() || !closes) {
+        lines.add(
+            "  %s of user %s"
+                .formatted(key.getAccessKeyId(), key.getUser().replaceAll("\\p{Cc}", " ")));
+      }
     }
-    lines.add("next: delete each key that you do not know with 'trivet access-key rm ID'");
+    if (!lines.isEmpty()) {
+      lines.addFirst(
+          "warning: anyone could create these S3 access keys, "
+              + (closes ? "so they stop working:" : "and they stay valid:"));
+      lines.add(
+          closes
+              ? "next: run 'trivet access-key confirm ID' for each key that you know"
+              : "next: delete each key that you do not know with 'trivet access-key rm ID'");
+    }
+    long unowned =
+        client.volumes().list().stream().filter(each -> each.getOwner().isEmpty()).count()
+            + client.blobs().buckets().stream().filter(each -> each.getOwner().isEmpty()).count();
+    if (unowned > 0) {
+      lines.add(
+          "warning: volumes and buckets without an owner (%d) are %s"
+              .formatted(unowned, closes ? "closed to ordinary users" : "open to every user"));
+      lines.add(
+          "next: run 'trivet volume update NAME --owner USER' or 'trivet bucket update NAME --owner USER'");
+    }
     return lines;
   }
 

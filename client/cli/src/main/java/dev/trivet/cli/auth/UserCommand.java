@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 public final class UserCommand {
   @Command(
       name = "add",
-      description = "Add a user.",
+      description = "Add a user without any rights.",
       footer = "Example: trivet user add alice --new-password-file alice.txt")
   int add(
       @Mixin Connection connection,
@@ -77,8 +77,7 @@ public final class UserCommand {
 
   @Command(
       name = "rm",
-      description =
-          "Delete a user and its access keys. Its volumes and buckets keep its name as their owner.",
+      description = "Delete a user and its access keys. Its volumes and buckets pass to root.",
       footer = "Example: trivet user rm alice")
   int remove(
       @Mixin Connection connection,
@@ -129,7 +128,10 @@ public final class UserCommand {
   @Command(
       name = "grant-role",
       description = "Grant a role to a user.",
-      footer = "Example: trivet user grant-role alice backup")
+      footer = {
+        "The built-in roles volume-creator and bucket-creator let it create volumes and buckets.",
+        "Example: trivet user grant-role alice backup"
+      })
   int grantRole(
       @Mixin Connection connection,
       @Mixin Output output,

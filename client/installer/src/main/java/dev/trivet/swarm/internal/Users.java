@@ -4,6 +4,7 @@ import dev.trivet.client.Access;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.internal.DriverRole;
+import dev.trivet.internal.StorageRoles;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.swarm.docker.internal.api.Service;
@@ -60,7 +61,7 @@ public final class Users {
     }
   }
 
-  /** The driver needs no permissions: it owns the volumes that it creates. */
+  /** The driver may create volumes, and owns those. */
   public void addDriver(String password) {
     Access access = cluster.client().access();
     if (!access.users().contains(DRIVER)) {
@@ -68,7 +69,10 @@ public final class Users {
           .progress()
           .change(
               "create the user " + DRIVER + " for the volume driver",
-              () -> access.addUser(DRIVER, password));
+              () -> {
+                access.addUser(DRIVER, password);
+                letCreate(access, DRIVER, StorageRoles.VOLUME_CREATOR);
+              });
     }
   }
 
@@ -101,9 +105,7 @@ public final class Users {
     }
   }
 
-  /**
-   * Creates and stores an access key. Its user has no role, and owns the buckets that it creates.
-   */
+  /** Creates and stores an access key. Its user may create buckets, and owns those. */
   public AccessKey addAccessKey() {
     Access access = cluster.client().access();
     session
@@ -114,6 +116,7 @@ public final class Users {
     if (!access.users().contains(S3)) {
       access.addUserWithoutPassword(S3);
     }
+    letCreate(access, S3, StorageRoles.BUCKET_CREATOR);
     // An interrupted run may have left a key whose secret is lost.
     access.accessKeys(S3).stream()
         .filter(key -> key.getDescription().equals(KEY_DESCRIPTION))
@@ -129,5 +132,16 @@ public final class Users {
     session.swarm().createSecret(Secrets.S3_ID + 1, key.getAccessKeyId());
     session.swarm().createSecret(Secrets.S3_KEY + 1, key.getSecretAccessKey());
     return key;
+  }
+
+  private static void letCreate(Access access, String user, String role) {
+    try {
+      access.grantRole(user, role);
+    } catch (TrivetException e) {
+      // Below feature level 10 the role does not exist, and every user gets it at that level.
+      if (e.code() != ErrorCode.ROLE_NOT_FOUND) {
+        throw e;
+      }
+    }
   }
 }

@@ -51,6 +51,7 @@ final class OneServer {
         for name in sh sleep cat; do ln -s busybox image/bin/$name; done
         tar -C image -c . | docker import -c 'VOLUME /cache' -c 'ENV PATH=/bin' - box
         until trivet user add volumes --new-password-file volumes; do cat node.log; kill -0 $!; done
+        trivet user grant-role volumes volume-creator
         trivet volume-plugin --user volumes --password-file volumes >driver.log 2>&1 &
         until docker volume create -d trivet probe; do cat driver.log; kill -0 $!; sleep 1; done
         docker swarm init --advertise-addr 10.%d.0.1

@@ -1,6 +1,7 @@
 package dev.trivet.api.etcd.coordination;
 
 import dev.trivet.api.auth.AuthInterceptor;
+import dev.trivet.api.auth.LastingAccess;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.etcd.KeyService;
 import dev.trivet.api.etcd.LeaseService;
@@ -41,6 +42,11 @@ public final class KeyCalls {
    */
   Context contextForLater() {
     return authInterceptor.contextForLater();
+  }
+
+  /** Requires read access to a range for as long as the caller observes it. */
+  LastingAccess observe(RangeRequest request) {
+    return authInterceptor.caller().requireRead(request.getKey(), request.getRangeEnd());
   }
 
   RangeResponse range(RangeRequest request) {

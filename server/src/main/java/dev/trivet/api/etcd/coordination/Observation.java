@@ -1,7 +1,9 @@
 package dev.trivet.api.etcd.coordination;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.auth.LastingAccess;
 import dev.trivet.api.etcd.Headers;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.proto.etcd.KeyValue;
 import dev.trivet.proto.etcd.LeaderResponse;
@@ -28,7 +30,15 @@ final class Observation {
   }
 
   /** Runs until the caller disconnects, or a send or a read fails. */
-  void run(ByteString name, Consumer<LeaderResponse> to) {
+  void run(ByteString name, Consumer<LeaderResponse> client) {
+    LastingAccess access = calls.observe(WaitQueue.everybody(name).build());
+    Consumer<LeaderResponse> to =
+        response -> {
+          if (access.hasEnded()) {
+            throw ErrorCode.PERMISSION_DENIED.exception();
+          }
+          client.accept(response);
+        };
     while (true) {
       RangeResponse found = calls.range(WaitQueue.first(name).build());
       long revision = found.getHeader().getRevision();

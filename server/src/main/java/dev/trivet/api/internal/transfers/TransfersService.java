@@ -39,7 +39,7 @@ public final class TransfersService extends TransfersGrpc.TransfersImplBase {
    */
   public TransfersService(CommandLog log, ObjectStore objects, AuthInterceptor auth) {
     this.objects = objects;
-    this.writer = objects.writer(log);
+    this.writer = objects.writer(log, auth);
     this.auth = auth;
   }
 
@@ -104,7 +104,13 @@ public final class TransfersService extends TransfersGrpc.TransfersImplBase {
               .setConfig(wanted);
       var _ = writer.apply(ObjectCommand.newBuilder().setConfigureBucket(command));
     }
-    return response.build();
+    BucketConfig now = wanted == null ? stored : wanted;
+    return response
+        .setIsPublic(
+            request.getKind() == BucketConfig.Kind.POLICY
+                && now != null
+                && ImportedConfigs.isPublic(request.getBucket(), now))
+        .build();
   }
 
   static <T extends MessageLite> T limited(T request) {

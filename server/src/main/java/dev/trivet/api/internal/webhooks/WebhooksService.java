@@ -6,6 +6,8 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.s3.policy.AccessRequest;
+import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.log.Command;
@@ -230,6 +232,7 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
             objects
                 .access(view, requester(view))
                 .requireRead(ObjectQueries.requireBucket(view, request.getBucket()));
+            requireNoDeny(view, S3Action.GET_BUCKET_NOTIFICATION, request);
             return EventRules.read(view, request.getBucket());
           }
         });
@@ -244,10 +247,15 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
           Requester requester;
           try (ReadView view = objects.view()) {
             requester = requester(view);
+            requireNoDeny(view, S3Action.PUT_BUCKET_NOTIFICATION, request);
           }
           return EventRules.replace(
               objects.writer(requester), request.getBucket(), request.getRulesList());
         });
+  }
+
+  private void requireNoDeny(Rows rows, S3Action action, BucketEventRules request) {
+    objects.requireNoDeny(rows, auth.caller(), AccessRequest.of(action, request.getBucket(), ""));
   }
 
   private Requester requester(Rows rows) {

@@ -1,8 +1,8 @@
 package dev.trivet.api.s3.auth;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.api.s3.policy.KeyScope;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The sender of a request. The user and the key id are empty if the request was not signed.
@@ -19,8 +19,8 @@ public record Identity(
   }
 
   /** Whether this is the key that the signature was verified with. */
-  public boolean isOf(@Nullable AccessKeyRecord key) {
-    return key != null && key.getEncryptedSecret().equals(encryptedSecret);
+  public boolean isOf(AccessKeyRecord key) {
+    return key.getEncryptedSecret().equals(encryptedSecret);
   }
 
   public boolean isAnonymous() {

@@ -149,6 +149,7 @@ public final class S3Authenticator {
       }
       signingKeys.put(cacheKey, key);
     }
+    credentials.noteUse(credential);
     return key;
   }
 }

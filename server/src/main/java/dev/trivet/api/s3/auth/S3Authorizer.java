@@ -1,16 +1,16 @@
 package dev.trivet.api.s3.auth;
 
-import com.google.protobuf.ByteString;
+import dev.trivet.api.blobs.BucketPolicies;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.BucketPolicy;
 import dev.trivet.api.s3.policy.BucketPolicy.Decision;
+import dev.trivet.api.s3.policy.KeyScope;
 import dev.trivet.api.s3.policy.MalformedPolicyException;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.blobs.BucketConfig;
-import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.blobs.ObjectName;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.auth.AccessKeyTable;
@@ -18,10 +18,7 @@ import dev.trivet.state.auth.BucketAccess;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.TagDigests;
-import dev.trivet.state.objects.Versions;
 import dev.trivet.store.Rows;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,14 +30,7 @@ import org.jspecify.annotations.Nullable;
  * changing the policy.
  */
 public final class S3Authorizer {
-  private static final int MAX_CACHED_POLICIES = 256;
-
-  private record CachedPolicy(ByteString json, BucketPolicy policy) {}
-
   private final ObjectStore objects;
-
-  /** By bucket. Emptied when it is full. */
-  private final Map<String, CachedPolicy> policies = new ConcurrentHashMap<>();
 
   public S3Authorizer(ObjectStore objects) {
     this.objects = objects;
@@ -61,9 +51,8 @@ public final class S3Authorizer {
   /** Authorizes a further action of the same request, such as reading the source of a copy. */
   public Requester requireAlso(
       Requester requester, Identity identity, AccessRequest request, Rows rows) {
-    if (!identity.isAnonymous()
-        && !identity.isOf(AccessKeyTable.find(rows, identity.accessKeyId()))) {
-      throw S3AuthException.unknownKey(identity.accessKeyId());
+    if (!identity.isAnonymous()) {
+      requireValidKey(identity, rows);
     }
     requireScope(identity.scope(), request);
     S3Action action = request.action();
@@ -75,6 +64,14 @@ public final class S3Authorizer {
     if (action == S3Action.CREATE_BUCKET || action == S3Action.LIST_ALL_MY_BUCKETS) {
       if (identity.isAnonymous()) {
         throw denied(identity, request);
+      }
+      // Many clients create their bucket before each use, which succeeds if it exists.
+      if (action == S3Action.CREATE_BUCKET
+          && ObjectQueries.bucket(rows, request.bucket()) == null) {
+        if (!identity.scope().bucket().isEmpty()) {
+          throw S3AuthException.accessDenied("The access key cannot create a bucket.");
+        }
+        access.requireNewBucket();
       }
       return requester;
     }
@@ -90,8 +87,8 @@ public final class S3Authorizer {
       return requester;
     }
     BucketPolicy policy = policy(rows, request.bucket());
-    ObjectName tagged = taggedObject(policy, request);
-    Decision decision = decide(policy, identity, withTagsOf(tagged, request, rows));
+    ObjectName tagged = BucketPolicies.taggedObject(policy, request);
+    Decision decision = BucketPolicies.decide(policy, identity.user(), request, rows);
     if (decision == Decision.DENY || (decision == Decision.NONE && !isPermitted)) {
       throw denied(identity, request);
     }
@@ -107,8 +104,7 @@ public final class S3Authorizer {
 
   /** Whether a Deny of the bucket's policy matches the request. */
   public boolean isDeniedByPolicy(Identity identity, AccessRequest request, Rows rows) {
-    BucketPolicy policy = policy(rows, request.bucket());
-    return decide(policy, identity, withTagsOf(taggedObject(policy, request), request, rows))
+    return BucketPolicies.decide(policy(rows, request.bucket()), identity.user(), request, rows)
         == Decision.DENY;
   }
 
@@ -118,36 +114,19 @@ public final class S3Authorizer {
    */
   public boolean isPublic(AccessRequest request, Rows rows) {
     AccessRequest secure = request.with("aws:SecureTransport", "true");
-    return decide(policy(rows, request.bucket()), Identity.ANONYMOUS, secure) == Decision.ALLOW;
+    BucketPolicy policy = policy(rows, request.bucket());
+    return policy != null && policy.evaluate("", secure) == Decision.ALLOW;
   }
 
-  /** The version on whose tags the decision may depend, or null if there is none. */
-  private static @Nullable ObjectName taggedObject(
-      @Nullable BucketPolicy policy, AccessRequest request) {
-    String versionId = request.context().getOrDefault("s3:versionid", "");
-    // A malformed version id names no object. The operation reports it.
-    if (policy == null
-        || request.key().isEmpty()
-        || !policy.dependsOnExistingTags(request.action())
-        || !Versions.isWellFormed(versionId)) {
-      return null;
+  private void requireValidKey(Identity identity, Rows rows) {
+    AccessKeyRecord key = AccessKeyTable.find(rows, identity.accessKeyId());
+    if (key == null || !identity.isOf(key)) {
+      throw S3AuthException.unknownKey(identity.accessKeyId());
     }
-    return ObjectName.newBuilder()
-        .setBucket(request.bucket())
-        .setKey(request.key())
-        .setVersionId(versionId)
-        .build();
-  }
-
-  private static AccessRequest withTagsOf(
-      @Nullable ObjectName name, AccessRequest request, Rows rows) {
-    Manifest object =
-        name == null
-            ? null
-            : Versions.find(rows, name.getBucket(), name.getKey(), name.getVersionId());
-    return object == null
-        ? request
-        : request.withTags(AccessRequest.EXISTING_TAG, object.getTagsMap());
+    String obstacle = AccessKeyTable.obstacle(rows, key, objects.now(rows));
+    if (obstacle != null) {
+      throw S3AuthException.accessDenied(obstacle);
+    }
   }
 
   private static void requireScope(KeyScope scope, AccessRequest request) {
@@ -156,7 +135,14 @@ public final class S3Authorizer {
     }
     if (request.action() != S3Action.LIST_ALL_MY_BUCKETS && !scope.coversBucket(request.bucket())) {
       throw S3AuthException.accessDenied(
-          "The access key is only for buckets that start with '" + scope.bucketPrefix() + "'.");
+          scope.bucket().isEmpty()
+              ? "The access key is only for buckets that start with '" + scope.bucketPrefix() + "'."
+              : "The access key is only for the bucket '" + scope.bucket() + "'.");
+    }
+    if (!scope.bucket().isEmpty()
+        && (request.action().level() == S3Action.Level.ADMINISTER
+            || request.action() == S3Action.DELETE_BUCKET)) {
+      throw S3AuthException.accessDenied("The access key is only for the bucket's objects.");
     }
   }
 
@@ -168,31 +154,12 @@ public final class S3Authorizer {
     };
   }
 
-  private static Decision decide(
-      @Nullable BucketPolicy policy, Identity identity, AccessRequest request) {
-    return policy == null ? Decision.NONE : policy.evaluate(identity.user(), request);
-  }
-
   private @Nullable BucketPolicy policy(Rows rows, String bucket) {
-    BucketConfig policy = ObjectQueries.config(rows, bucket, BucketConfig.Kind.POLICY);
-    if (policy == null) {
-      return null;
+    try {
+      return objects.policies().of(rows, bucket);
+    } catch (MalformedPolicyException e) {
+      throw S3AuthException.accessDenied("The bucket's policy is invalid: " + e.getMessage());
     }
-    ByteString json = policy.getDocument();
-    CachedPolicy cached = policies.get(bucket);
-    if (cached == null || !cached.json().equals(json)) {
-      try {
-        cached = new CachedPolicy(json, BucketPolicy.parse(json.toStringUtf8(), bucket));
-      } catch (MalformedPolicyException e) {
-        // Stored by a newer version or through another API. It may contain a Deny.
-        throw S3AuthException.accessDenied("The bucket's policy is invalid: " + e.getMessage());
-      }
-      if (policies.size() >= MAX_CACHED_POLICIES) {
-        policies.clear();
-      }
-      policies.put(bucket, cached);
-    }
-    return cached.policy();
   }
 
   private static S3AuthException denied(Identity identity, AccessRequest request) {

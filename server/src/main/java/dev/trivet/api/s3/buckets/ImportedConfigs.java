@@ -63,6 +63,15 @@ public final class ImportedConfigs {
     }
   }
 
+  /** Whether a stored policy allows something to anonymous callers. */
+  public static boolean isPublic(String bucket, BucketConfig policy) {
+    try {
+      return BucketPolicy.parse(policy.getDocument().toStringUtf8(), bucket).isPublic();
+    } catch (MalformedPolicyException _) {
+      return false; // Such a policy denies everything.
+    }
+  }
+
   private static @Nullable BucketConfig lifecycle(XmlElement root, Consumer<String> omitted) {
     if (root.all("Rule").size() > MAX_RULES) {
       throw XmlElement.malformed("a lifecycle configuration has at most " + MAX_RULES + " rules");

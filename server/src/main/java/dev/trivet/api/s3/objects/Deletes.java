@@ -12,6 +12,7 @@ import dev.trivet.proto.blobs.DeleteObjects;
 import dev.trivet.proto.blobs.DeletedObject;
 import dev.trivet.proto.blobs.Deletion;
 import dev.trivet.proto.blobs.ObjectCommand;
+import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
@@ -159,7 +160,7 @@ public final class Deletes {
       S3Action action = versionId == null ? S3Action.DELETE_OBJECT : S3Action.DELETE_OBJECT_VERSION;
       AccessRequest delete = call.access(action, call.bucket(), deletion.getKey(), versionId);
       Requester allowed = call.authorize(view, delete);
-      if (ObjectAccess.revealsMoreThanExistence(deletion.getConditions())) {
+      if (ObjectConditions.revealMoreThanExistence(deletion.getConditions())) {
         AccessRequest read =
             ObjectAccess.read(call, call.bucket(), deletion.getKey(), deletion.getVersionId());
         allowed = call.authorizeAlso(view, allowed, read);

@@ -13,11 +13,11 @@ import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.proto.blobs.UploadName;
+import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Uploads;
 import dev.trivet.store.Rows;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,21 +73,9 @@ final class ObjectAccess {
    */
   static Requester authorizeConditions(
       S3Call call, Rows view, Requester requester, Conditions conditions) {
-    return revealsMoreThanExistence(conditions)
+    return ObjectConditions.revealMoreThanExistence(conditions)
         ? call.authorizeAlso(view, requester, read(call, call.bucket(), call.key(), ""))
         : requester;
-  }
-
-  /** The outcome of such a condition confirms a guess of the object's MD5, size or time. */
-  static boolean revealsMoreThanExistence(Conditions conditions) {
-    return Stream.concat(
-                conditions.getIfMatchList().stream(), conditions.getIfNoneMatchList().stream())
-            .anyMatch(etag -> !etag.equals("*"))
-        || !conditions.toBuilder()
-            .clearIfMatch()
-            .clearIfNoneMatch()
-            .build()
-            .equals(Conditions.getDefaultInstance());
   }
 
   /** Adding to or completing an upload, whose object gets the tags given at its creation. */

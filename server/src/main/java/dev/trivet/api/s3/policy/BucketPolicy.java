@@ -1,6 +1,8 @@
 package dev.trivet.api.s3.policy;
 
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** A parsed bucket policy. */
 public final class BucketPolicy {
@@ -54,6 +56,17 @@ public final class BucketPolicy {
     return statements.stream()
         .filter(each -> each.actions().contains(action))
         .anyMatch(each -> each.conditions().stream().anyMatch(Condition::isOnExistingTag));
+  }
+
+  /** The users whom a statement allows something, sorted; {@code *} stands for all callers. */
+  public Set<String> grantees() {
+    Set<String> users = new TreeSet<>();
+    for (Statement statement : statements) {
+      if (!statement.isDeny()) {
+        users.addAll(statement.isForEveryone() ? Set.of("*") : statement.users());
+      }
+    }
+    return users;
   }
 
   /** Whether a statement allows something to anonymous callers outside of fixed networks. */

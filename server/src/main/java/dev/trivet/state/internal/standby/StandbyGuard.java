@@ -33,7 +33,7 @@ public final class StandbyGuard {
       // Its sessions are read-only, so they have no journals to replay.
       case OPEN_SESSION, RENEW_SESSION, CLOSE_SESSION, DESCRIBE_SESSION, UPDATE_MOUNT, JOURNAL ->
           true;
-      case AUTH_ENABLE, ADD_USER, ISSUE_TOKEN, RENEW_TOKEN -> true;
+      case AUTH_ENABLE, ADD_USER, ISSUE_TOKEN, RENEW_TOKEN, END_TOKEN -> true;
       case CHANGE_PASSWORD -> !StandbyUsers.isCopied(rows, command.getChangePassword().getName());
       case GRANT_ROLE -> !StandbyUsers.isCopied(rows, command.getGrantRole().getUser());
       case REVOKE_ROLE -> !StandbyUsers.isCopied(rows, command.getRevokeRole().getName());
@@ -55,7 +55,8 @@ public final class StandbyGuard {
       case DELETE_VOLUME, UPDATE_VOLUME, UNDELETE_VOLUME, PURGE_TRASH, VOLUME_SNAPSHOT -> false;
       case MUTATE_VOLUME, MOVE_SLICES, RECORD_DEAD_BYTES -> false;
       case ERASURE -> command.getErasure().hasPadding();
-      case AUTH_DISABLE, DELETE_USER, CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> false;
+      case AUTH_DISABLE, DELETE_USER, CREATE_ACCESS_KEY, UPDATE_ACCESS_KEY, DELETE_ACCESS_KEY ->
+          false;
       case ADD_ROLE, DELETE_ROLE, GRANT_PERMISSION, REVOKE_PERMISSION -> false;
       case GRANT_STORAGE, REVOKE_STORAGE -> false;
     };

@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.auth;
 
+import dev.trivet.api.s3.policy.KeyScope;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

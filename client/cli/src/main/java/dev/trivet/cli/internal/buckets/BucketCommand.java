@@ -65,7 +65,7 @@ public final class BucketCommand {
 
   @Command(
       name = "inspect",
-      description = "Show a bucket's usage and settings.",
+      description = "Show a bucket's usage and settings, and who has access.",
       footer = "Example: trivet bucket inspect photos")
   int inspect(
       @Mixin Connection connection,

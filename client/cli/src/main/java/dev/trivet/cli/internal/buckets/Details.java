@@ -2,12 +2,11 @@ package dev.trivet.cli.internal.buckets;
 
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.objects.Manifests;
-import dev.trivet.proto.api.ListBlobsRequest;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.BucketUser;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -19,17 +18,8 @@ import java.util.TreeMap;
 /** Prints the details of a bucket or a blob. */
 public record Details(Output output) {
   public void showBucket(TrivetClient client, String name) {
-    BucketRecord bucket = bucket(client, name);
+    BucketRecord bucket = client.blobs().bucket(name);
     output.show(() -> bucket, () -> List.of(bucket.getName()), () -> print(bucket));
-  }
-
-  private static BucketRecord bucket(TrivetClient client, String name) {
-    // Fails with the right error if the bucket is missing or may not be read.
-    var _ = client.blobs().list(ListBlobsRequest.newBuilder().setBucket(name).setLimit(1).build());
-    return client.blobs().buckets().stream()
-        .filter(bucket -> bucket.getName().equals(name))
-        .findFirst()
-        .orElseThrow(ErrorCode.BUCKET_NOT_FOUND::exception);
   }
 
   private void print(BucketRecord bucket) {
@@ -44,6 +34,13 @@ public record Details(Output output) {
     field("versioning", lowerCase(bucket.getVersioning()));
     field("backup", bucket.getSkipsBackups() ? "no" : "");
     field("object lock", bucket.hasObjectLock() ? "enabled" : "");
+    for (BucketUser user : bucket.getUsersList()) {
+      field(
+          "access",
+          "%s: %s (%s)"
+              .formatted(user.getWho(), user.getAccess(), user.getReason())
+              .replaceAll("\\p{Cc}", " "));
+    }
   }
 
   public void print(Manifest blob) {

@@ -56,6 +56,9 @@ export async function logIn(user, password) {
 }
 
 export async function logOut() {
-  await post("logout");
-  await pollCluster();
+  try {
+    await post("logout");
+  } finally {
+    await pollCluster();
+  }
 }

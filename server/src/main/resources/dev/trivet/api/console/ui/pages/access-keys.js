@@ -4,6 +4,7 @@ import {
   Button,
   Card,
   IconButton,
+  Muted,
   Name,
   PageHeader,
   Search,
@@ -19,56 +20,100 @@ import { replaceParams } from "../lib/router.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const COLUMNS = [
+const DAY_MILLIS = 86_400_000;
+const LIFETIMES = [
+  ["0", "Never"],
+  ["30", "After 30 days"],
+  ["90", "After 90 days"],
+  ["365", "After a year"],
+];
+
+/** @param {Message} key */
+function scopeOf({ readOnly, bucket, bucketPrefix }) {
+  const buckets = bucketPrefix ? `buckets ${bucketPrefix}…` : "the user's buckets";
+  return `${readOnly ? "Read" : "Read and write"} ${bucket ? `bucket ${bucket}` : buckets}`;
+}
+
+/** @param {string} millis */
+const timeOrNever = (millis) => (Number(millis) ? h(Time, { millis }) : h(Muted, null, "Never"));
+
+/** @param {Message} overview */
+const columnsFor = ({ isAuthEnabled, isAdmin, status: current }) => [
   {
     title: "Access key",
-    cell: ({ accessKeyId, description, isImported, status: state }) => [
+    cell: ({
+      accessKeyId,
+      description,
+      isImported,
+      isUnconfirmed,
+      expiresMillis,
+      status: state,
+    }) => [
       h("span", { class: "mono" }, accessKeyId),
       isImported && h(Badge, null, "Imported"),
+      isUnconfirmed && isAuthEnabled && h(Badge, { tone: "critical" }, "Unconfirmed"),
+      Number(expiresMillis) > 0 &&
+        Number(expiresMillis) <= Number(current.clockMillis) &&
+        h(Badge, { tone: "critical" }, "Expired"),
       state === "WRONG_SECRET" && h(Badge, { tone: "critical" }, "Does not work on this node"),
       h("div", { class: "muted" }, h(Name, { text: description })),
     ],
   },
   { title: "User", cell: ({ user }) => h(Name, { text: user }) },
-  {
-    title: "Scope",
-    kind: "optional",
-    cell: ({ readOnly, bucketPrefix }) =>
-      h(Name, {
-        text: `${readOnly ? "Read" : "Read and write"} ${bucketPrefix ? `buckets ${bucketPrefix}…` : "the user's buckets"}`,
-      }),
-  },
+  { title: "Scope", kind: "optional", cell: (key) => h(Name, { text: scopeOf(key) }) },
   { title: "Created", kind: "optional", cell: (key) => h(Time, { millis: key.createdMillis }) },
-  actionsColumn(({ accessKeyId }) =>
+  { title: "Expires", kind: "optional", cell: (key) => timeOrNever(key.expiresMillis) },
+  {
+    title: "Last used",
+    kind: "optional",
+    cell: ({ lastUsedMillis: millis }) =>
+      Number(millis) ? h(Time, { millis }) : h(Muted, null, "Not seen"),
+  },
+  actionsColumn(({ accessKeyId, isUnconfirmed }) => [
+    isUnconfirmed &&
+      isAuthEnabled &&
+      isAdmin &&
+      h(Button, { label: "Confirm", onClick: () => confirmKey(accessKeyId) }),
     h(IconButton, {
       label: `Delete ${accessKeyId}`,
       icon: "trash",
       onClick: () => deleteKey(accessKeyId),
     }),
-  ),
+  ]),
 ];
 
-const SETTINGS_FIELDS = [
+/** @param {string} [bucket] */
+const settingsFields = (bucket) => [
   { name: "description", label: "Description" },
   {
+    name: "bucket",
+    label: "One bucket",
+    value: bucket,
+    required: Boolean(bucket),
+    hint: "The key reaches only the objects of this bucket.",
+  },
+  !bucket && {
     name: "bucketPrefix",
     label: "Bucket prefix",
-    hint: "Leave it empty for all of the user's buckets.",
+    hint: "Leave both empty for all of the user's buckets.",
   },
+  { name: "days", label: "Expires", type: "select", options: LIFETIMES },
   { name: "readOnly", label: "Read only", type: "checkbox" },
 ];
 
 const settingsOf = (values, user) => ({
   user: values.user?.trim() ?? user,
   description: values.description.trim(),
-  bucketPrefix: values.bucketPrefix.trim(),
+  bucket: values.bucket.trim(),
+  bucketPrefix: values.bucketPrefix?.trim(),
+  lifetimeMillis: values.days * DAY_MILLIS,
   readOnly: Boolean(values.readOnly),
 });
 
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function AccessKeysPage({ params: { filter }, overview }) {
   const keys = useLoad(async () => (await call("AccessKeys/List")).keys, []);
-  const textOf = (key) => `${key.accessKeyId} ${key.user} ${key.description}`;
+  const textOf = (key) => `${key.accessKeyId} ${key.user} ${key.description} ${scopeOf(key)}`;
   return [
     h(
       PageHeader,
@@ -96,20 +141,23 @@ export function AccessKeysPage({ params: { filter }, overview }) {
       },
       h(Table, {
         rows: useLocalPages(keys, { filter, textOf }),
-        columns: COLUMNS,
+        columns: columnsFor(overview),
         empty: filter ? NO_MATCH : { icon: "key", title: "No access keys" },
       }),
     ),
   ];
 }
 
-/** @param {Message} overview */
-function createKey({ user, isAdmin }) {
+/**
+ * @param {Message} overview
+ * @param {string} [bucket]
+ */
+export function createKey({ user, isAdmin }, bucket) {
   showForm({
     title: "Create an access key",
     fields: [
       isAdmin && { name: "user", label: "User", value: user || "root", required: true },
-      ...SETTINGS_FIELDS,
+      ...settingsFields(bucket),
     ],
     action: "Create",
     async submit(values) {
@@ -132,7 +180,7 @@ function importKey() {
       { name: "id", label: "Access key ID", required: true },
       { name: "secret", label: "Secret access key", type: "password", required: true },
       { name: "user", label: "User", required: true },
-      ...SETTINGS_FIELDS,
+      ...settingsFields(),
     ],
     action: "Import",
     async submit(values) {
@@ -143,6 +191,19 @@ function importKey() {
       });
       const warning = " The node has no secret file, so its data directory reveals this key.";
       return `Imported ${key.accessKeyId}.${key.status === "UNPROTECTED" ? warning : ""}`;
+    },
+  });
+}
+
+/** @param {string} accessKeyId */
+function confirmKey(accessKeyId) {
+  showForm({
+    title: `Confirm ${accessKeyId}?`,
+    text: "Anyone could create a key while authentication was off. Confirm only one that you know.",
+    action: "Confirm",
+    async submit() {
+      await call("AccessKeys/Confirm", { accessKeyId });
+      return `Confirmed ${accessKeyId}.`;
     },
   });
 }

@@ -78,7 +78,7 @@ export function AuditPage({ params: { filter } }) {
   return [
     h(PageHeader, {
       title: "Audit log",
-      note: "The latest administrative and destructive calls. Older ones are in the nodes' logs.",
+      note: "The latest changes of access, and other administrative or destructive calls. The nodes' logs have all.",
     }),
     h(
       "div",

@@ -1,13 +1,15 @@
-// A bucket's usage, versioning, quota, lifecycle rules, policy and events.
+// A bucket's usage, versioning, quota, lifecycle rules, access, policy and events.
 import { h } from "preact";
 import { Button, Card, Facts, Muted, Name, PageHeader, Time } from "../components/basics.js";
 import { showForm } from "../components/dialog.js";
 import { quotaField, quotaWarning } from "../components/quota.js";
 import { Empty, whenLoaded } from "../components/states.js";
+import { Table } from "../components/table.js";
 import { call } from "../lib/api.js";
 import { visible } from "../lib/bytes.js";
 import { count, parseSize, plural, size } from "../lib/format.js";
-import { useLoad } from "../lib/load.js";
+import { useLoad, useLocalPages } from "../lib/load.js";
+import { createKey } from "./access-keys.js";
 import { EventRules } from "./bucket-events.js";
 import { BucketUsage, storedBytes, trailTo, useBucket } from "./bucket-parts.js";
 import { Lifecycle } from "./lifecycle.js";
@@ -15,6 +17,11 @@ import { Lifecycle } from "./lifecycle.js";
 /** @typedef {import("../lib/api.js").Message} Message */
 
 const VERSIONING = { UNVERSIONED: "Off", ENABLED: "On", SUSPENDED: "Suspended" };
+const USER_COLUMNS = [
+  { title: "Who", cell: ({ who }) => h(Name, { text: who }) },
+  { title: "Access", cell: (user) => user.access },
+  { title: "Why", kind: "optional", cell: ({ reason }) => h(Name, { text: reason }) },
+];
 
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function BucketSettingsPage({ params: { name = "" }, overview }) {
@@ -46,6 +53,7 @@ export function BucketSettingsPage({ params: { name = "" }, overview }) {
     ),
     bucket && [
       h(Lifecycle, { bucket: name, mayAdminister }),
+      mayAdminister && h(Users, { bucket, overview }),
       h(Policy, { bucket: name, mayAdminister }),
       h(EventRules, { bucket: name, mayAdminister }),
     ],
@@ -113,6 +121,40 @@ function setQuota(record) {
   });
 }
 
+/** @param {{bucket: Message, overview: Message}} props */
+function Users({ bucket, overview }) {
+  const rows = useLocalPages({ data: bucket.users }, { textOf: (user) => user.who });
+  const tools = h(
+    "div",
+    { class: "tools" },
+    overview.isAdmin &&
+      h(Button, { label: "Change owner", icon: "user", onClick: () => changeOwner(bucket) }),
+    h(Button, {
+      label: "Create access key",
+      icon: "key",
+      onClick: () => createKey(overview, bucket.name),
+    }),
+  );
+  return h(
+    Card,
+    { title: "Access", tools },
+    h(Table, { rows, columns: USER_COLUMNS, empty: { icon: "user", title: "Only root" } }),
+  );
+}
+
+/** @param {Message} record */
+function changeOwner({ name: bucket, owner: present }) {
+  showForm({
+    title: `Change the owner of ${bucket}`,
+    fields: [{ name: "owner", label: "Owner", value: present, required: true }],
+    action: "Save",
+    async submit({ owner }) {
+      await call("Blobs/SetBucketOwner", { bucket, owner: owner.trim() });
+      return `Changed the owner of ${bucket}.`;
+    },
+  });
+}
+
 /** @param {{bucket: string, mayAdminister: boolean}} props */
 function Policy({ bucket, mayAdminister }) {
   const loaded = useLoad(() => call("BucketSettings/GetPolicy", { bucket }), [bucket]);
@@ -125,7 +167,7 @@ function Policy({ bucket, mayAdminister }) {
       : h(Empty, {
           icon: "shield",
           title: "No policy",
-          text: "A policy allows or denies S3 requests, also those of anonymous callers.",
+          text: "A policy allows S3 requests, also those of anonymous callers, or denies any request.",
         }),
   ];
   const tools =

@@ -10,6 +10,7 @@ const LIFETIMES = [
   ["86400", "1 day"],
   ["604800", "7 days"],
 ];
+const BUCKET_KEYS_LEVEL = 10;
 const DESCRIPTION = /^Console link until (\S+Z) to /;
 /** A description has at most 256 bytes, and a character up to four. */
 const MAX_DESCRIBED_CHARS = 48;
@@ -51,7 +52,7 @@ export function shareObject(bucket, key, overview) {
       const { accessKeyId, secretAccessKey } = await call("AccessKeys/Create", {
         user,
         readOnly: true,
-        bucketPrefix: bucket,
+        ...(current.featureLevel >= BUCKET_KEYS_LEVEL ? { bucket } : { bucketPrefix: bucket }),
         description: `Console link until ${until} to ${[...visible(key)].slice(-MAX_DESCRIBED_CHARS).join("")}`,
       });
       const request = { accessKeyId, secretAccessKey, endpoint, bucket, key, lifetimeSeconds };

@@ -18,6 +18,9 @@ import { visible } from "../lib/bytes.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { replaceParams } from "../lib/router.js";
 
+/** These can be granted without having been created. */
+const BUILT_IN_ROLES = ["bucket-creator", "volume-creator", "unowned-storage", "root"];
+
 const PASSWORD_FIELDS = [
   {
     name: "password",
@@ -114,6 +117,7 @@ function passwordOf({ password, repeated }) {
 function createUser() {
   showForm({
     title: "Create a user",
+    text: "A new user has no rights until it gets a role, a volume or a bucket.",
     fields: [{ name: "user", label: "Name", required: true }, ...PASSWORD_FIELDS],
     action: "Create",
     async submit(values) {
@@ -139,8 +143,8 @@ function changePassword(user) {
 
 /** @param {string} user */
 async function grantRole(user) {
-  // The role root can be granted without having been created.
-  const roles = [...(await call("Auth/RoleList")).roles.filter((role) => role !== "root"), "root"];
+  const added = (await call("Auth/RoleList")).roles;
+  const roles = [...added.filter((role) => !BUILT_IN_ROLES.includes(role)), ...BUILT_IN_ROLES];
   showForm({
     title: `Grant a role to ${user}`,
     fields: [
@@ -179,7 +183,7 @@ function revokeRole(user, role) {
 function deleteUser(user) {
   showForm({
     title: `Delete ${user}?`,
-    text: "The user's sessions and access keys stop working.",
+    text: "The user's sessions and access keys stop working, and its volumes and buckets pass to root.",
     confirmName: user,
     action: "Delete",
     async submit() {

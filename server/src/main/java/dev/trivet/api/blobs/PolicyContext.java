@@ -1,8 +1,8 @@
-package dev.trivet.api.console;
+package dev.trivet.api.blobs;
 
 import dev.trivet.api.s3.policy.AccessRequest;
-import dev.trivet.api.s3.policy.S3Action;
 import io.grpc.Attributes;
+import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -10,12 +10,20 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import java.net.InetSocketAddress;
 
 /** Records a call's connection for the conditions of a bucket policy. */
-final class PolicyContext implements ServerInterceptor {
+public final class PolicyContext implements ServerInterceptor {
   private static final Context.Key<Attributes> CONNECTION =
       Context.keyWithDefault("console-connection", Attributes.EMPTY);
+
+  private PolicyContext() {}
+
+  /** The service must be wrapped like this if it calls {@link ObjectStore#requireNoDeny}. */
+  public static BindableService around(BindableService service) {
+    return () -> ServerInterceptors.intercept(service, new PolicyContext());
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -24,11 +32,11 @@ final class PolicyContext implements ServerInterceptor {
         Context.current().withValue(CONNECTION, call.getAttributes()), call, headers, next);
   }
 
-  /** An action on a bucket, from the connection of the call that runs on this thread. */
-  static AccessRequest request(S3Action action, String bucket) {
+  /** Adds the connection of the call that runs on this thread. */
+  static AccessRequest addTo(AccessRequest request) {
     Attributes connection = CONNECTION.get();
     boolean isSecure = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null;
-    return AccessRequest.of(action, bucket, "")
+    return request
         .with("aws:SecureTransport", Boolean.toString(isSecure))
         .with(
             "aws:SourceIp",

@@ -1,0 +1,33 @@
+package dev.trivet.api.auth;
+
+import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.AuthResult;
+import dev.trivet.state.auth.AccessRules;
+import dev.trivet.state.cluster.FeatureLevel;
+import dev.trivet.store.Rows;
+import org.jspecify.annotations.Nullable;
+
+/** Signed tokens for clients, and stored ones for the console, because a logout must end them. */
+record SignedOrStoredTokens(Tokens signed, Tokens stored) implements Tokens {
+  @Override
+  public AuthResult give(RightPassword password) {
+    // A node of an older version accepts only signed tokens.
+    boolean isStored =
+        Authentication.IS_SESSION.get() && password.featureLevel() >= FeatureLevel.VERSION_0_7;
+    return (isStored ? stored : signed).give(password);
+  }
+
+  @Override
+  public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
+    return kindOf(token).asker(token, rows, rules);
+  }
+
+  @Override
+  public boolean isAhead(String token, Rows rows) {
+    return kindOf(token).isAhead(token, rows);
+  }
+
+  private Tokens kindOf(String token) {
+    return SimpleTokens.idOf(token) == 0 ? signed : stored;
+  }
+}
