@@ -104,6 +104,32 @@ final class ImportFidelityTest {
   }
 
   @Test
+  void theCopyIsNeverMorePublicThanItsSource() {
+    source.put("key", 1, "text");
+    source.documents.put(
+        "policy",
+        """
+        {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "*"},
+          {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "*"}]}
+        """);
+    source.documents.put(
+        "publicAccessBlock",
+        "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>");
+
+    assertThat(run(1, "")).contains("the source blocks public access", ": 1 copied");
+    deny("publicAccessBlock");
+    assertThat(run(1, "")).contains("block cannot be read");
+    assertThat(node.s3.getBucketPolicy(get -> get.bucket(bucket())).policy())
+        .contains("Deny")
+        .doesNotContain("Allow");
+
+    run(0, "--allow-public");
+    source.documents.remove("policy");
+    source.put("private", 1, "text");
+    assertThat(run(1, "")).contains("has a public policy that is not the source's", "0 copied");
+  }
+
+  @Test
   void versionsAreFoundEvenIfTheSourceDoesNotReportVersioning() {
     source.put("key", 2, "old");
     source.put("key", 1, "new");

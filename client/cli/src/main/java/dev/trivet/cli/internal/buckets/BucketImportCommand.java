@@ -87,6 +87,11 @@ final class BucketImportCommand implements Callable<Integer> {
   private boolean ignoresEtags;
 
   @Option(
+      names = "--allow-public",
+      description = "Let anyone read the copy although the source may not allow it.")
+  private boolean allowsPublic;
+
+  @Option(
       names = "--dry-run",
       description = "Print which objects would change, and change nothing.")
   private boolean isDryRun;
@@ -151,6 +156,7 @@ final class BucketImportCommand implements Callable<Integer> {
               isQuick,
               ignoresEtags,
               isDryRun,
+              allowsPublic,
               level >= EXPIRY_MARKERS_LEVEL);
       long failed = 0;
       for (String bucket : all) {

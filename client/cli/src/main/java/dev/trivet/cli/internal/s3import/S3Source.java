@@ -57,6 +57,10 @@ public final class S3Source implements AutoCloseable {
         new S3Transport(endpoint, authorities == null ? null : trusting(authorities), retries);
   }
 
+  boolean isAmazon() {
+    return endpoint.uri().getHost().matches(".*\\.amazonaws\\.com(\\.cn)?\\.?");
+  }
+
   /** For a caller that retries a body itself. */
   Retries.Backoff backoff() {
     return retries.begin();

@@ -132,7 +132,15 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
           .updateBucket(
               UpdateBucket.newBuilder().setBucket(target.name()).setObjectLock(lock).build());
     }
-    copy(target, Copied.POLICY);
+    if (!copy(target, Copied.POLICY)
+        && !options.isDryRun()
+        && !options.allowsPublic()
+        && store(target, Copied.POLICY, "").getIsPublic()) {
+      throw ErrorCode.PERMISSION_DENIED.exception(
+          "bucket "
+              + target.name()
+              + " has a public policy that is not the source's; remove it, or add --allow-public");
+    }
     copy(target, Copied.CORS);
     copy(target, Copied.TAGS);
   }
@@ -161,32 +169,23 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
     }
   }
 
-  private void copy(TargetBucket target, Copied setting) {
+  /** Returns whether the target has the source's setting now. */
+  private boolean copy(TargetBucket target, Copied setting) {
     String subject = "the " + setting.title + " of " + target.name();
     try {
       String document = document(setting.subresource);
-      if (options.isDryRun()) {
-        return;
-      }
       if (setting == Copied.POLICY) {
-        document =
-            document.replaceAll(
-                "(?<=\"arn:aws:s3:::)" + Pattern.quote(bucket) + "(?=[/\"*])", target.name());
+        document = policyFor(target, document, subject);
       }
-      ImportConfigResponse response =
-          target
-              .blobs()
-              .transfers()
-              .importConfig(
-                  ImportConfigRequest.newBuilder()
-                      .setBucket(target.name())
-                      .setKind(setting.kind)
-                      .setDocument(ByteString.copyFromUtf8(document))
-                      .build());
+      if (options.isDryRun()) {
+        return false;
+      }
+      ImportConfigResponse response = store(target, setting, document);
       response.getOmissionsList().forEach(report::omit);
       if (response.getIsKept()) {
         report.note("kept " + subject + ", which the source does not have");
       }
+      return !document.isEmpty();
     } catch (IOException e) {
       report.fail(subject, S3Rejection.cannotRead("this setting", setting.right, e));
     } catch (TrivetException e) {
@@ -195,6 +194,59 @@ record SettingsImport(S3Source source, String bucket, ImportOptions options, Imp
       }
       report.fail(subject, e);
     }
+    return false;
+  }
+
+  /** An empty document changes nothing. */
+  private static ImportConfigResponse store(TargetBucket target, Copied setting, String document) {
+    return target
+        .blobs()
+        .transfers()
+        .importConfig(
+            ImportConfigRequest.newBuilder()
+                .setBucket(target.name())
+                .setKind(setting.kind)
+                .setDocument(ByteString.copyFromUtf8(document))
+                .build());
+  }
+
+  /** The source's policy under the target's name, without what the source may not honor. */
+  private String policyFor(TargetBucket target, String original, String subject)
+      throws IOException {
+    String policy =
+        original.replaceAll(
+            "(?<=\"arn:aws:s3:::)" + Pattern.quote(bucket) + "(?=[/\"*])", target.name());
+    if (policy.isEmpty() || options.allowsPublic()) {
+      return policy;
+    }
+    String closed = PublicStatements.remove(policy);
+    String block = closed.equals(policy) ? null : publicAccessBlock();
+    if (block == null) {
+      return policy;
+    }
+    report.fail(
+        subject,
+        new IOException(
+            "its statements for everyone were left out, because "
+                + block
+                + "; --allow-public copies them"));
+    return closed;
+  }
+
+  /** Why the source may ignore a public policy; null if it does not. */
+  private @Nullable String publicAccessBlock() {
+    try {
+      if (has(
+          document("publicAccessBlock"),
+          "(?i)true\\s*</(RestrictPublicBuckets|BlockPublicPolicy)")) {
+        return "the source blocks public access";
+      }
+    } catch (IOException e) {
+      return "the source's public access block cannot be read (" + e.getMessage() + ")";
+    }
+    return source.isAmazon()
+        ? "the AWS account may block public access, which a bucket does not show"
+        : null;
   }
 
   private String document(String subresource) throws IOException {
