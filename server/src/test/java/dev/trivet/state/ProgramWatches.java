@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Watchers of a random program, by different users, on streams that read or not: what each is told
@@ -37,6 +39,7 @@ final class ProgramWatches {
   private final Random random;
   private final RequestMaker requests;
   private final SimulatedHub hub;
+  private final Function<String, Line> newLine;
   private final boolean isPrompt;
   private final Map<String, Line> lines = new TreeMap<>();
 
@@ -48,14 +51,13 @@ final class ProgramWatches {
     this.isPrompt = random.nextBoolean();
     StoreEvents events = new StoreEvents(store.store());
     this.hub = new SimulatedHub(events);
-    for (String user : USERS) {
-      lines.put(
-          user,
-          new Line(
-              user,
-              new HandTurnedStream(
-                  hub, events, CertifiedCaller.of(store::access, store.store(), user))));
-    }
+    this.newLine =
+        user ->
+            new Line(
+                user,
+                new HandTurnedStream(
+                    hub, events, CertifiedCaller.of(store::access, store.store(), user)));
+    USERS.forEach(user -> lines.put(user, newLine.apply(user)));
   }
 
   static Asker asker(String user) {
@@ -64,6 +66,13 @@ final class ProgramWatches {
 
   /** The hub hears of an entry. */
   void applied(Applied applied, String at) {
+    // Such a stream ends, and its user opens another. Every other one must go on.
+    for (Line line : List.copyOf(lines.values())) {
+      if (line.hasLostAccess()) {
+        line.stream.close();
+        lines.put(line.user, newLine.apply(line.user));
+      }
+    }
     hub.listener().onApplied(applied);
     if (isPrompt) {
       hub.settle();
@@ -140,10 +149,14 @@ final class ProgramWatches {
     /** Whether a compaction had overtaken its begin when it came. */
     final boolean isLate;
 
+    /** Empty if authentication was off when it came. */
+    final String user;
+
     /** Events below are delivered. */
     long next;
 
-    Watcher(WatchCreateRequest request, long first, boolean isLate) {
+    Watcher(WatchCreateRequest request, long first, boolean isLate, String user) {
+      this.user = user;
       this.request = request;
       this.first = first;
       this.isLate = isLate;
@@ -193,7 +206,19 @@ final class ProgramWatches {
       }
       assertThat(answer.getWatchId()).as(at).isEqualTo(nextId);
       long first = request.getStartRevision() == 0 ? revision + 1 : request.getStartRevision();
-      watchers.put(nextId++, new Watcher(request, first, first < keys.compacted));
+      boolean isAuthenticated = judge("", request) != null;
+      watchers.put(
+          nextId++,
+          new Watcher(request, first, first < keys.compacted, isAuthenticated ? user : ""));
+    }
+
+    boolean hasLostAccess() {
+      return watchers.values().stream().anyMatch(each -> judge(each.user, each.request) != null);
+    }
+
+    private @Nullable ErrorCode judge(String caller, WatchCreateRequest request) {
+      ByteString from = request.getKey().isEmpty() ? ZERO : request.getKey();
+      return auth.judgeRead(asker(caller), from, request.getRangeEnd());
     }
 
     private WatchCreateRequest request(long revision) {
@@ -215,7 +240,7 @@ final class ProgramWatches {
 
     private String refusal(WatchCreateRequest request) {
       ByteString from = request.getKey().isEmpty() ? ZERO : request.getKey();
-      ErrorCode code = auth.judgeRead(asker(user), from, request.getRangeEnd());
+      ErrorCode code = judge(user, request);
       if (code != null) {
         return "rpc error: code = %s desc = %s"
             .formatted(

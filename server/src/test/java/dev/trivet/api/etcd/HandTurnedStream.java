@@ -49,6 +49,11 @@ public final class HandTurnedStream {
   }
 
   public void tick() {
+    stream.checkAccess();
     stream.tellProgress(source.currentRevision());
+  }
+
+  public void close() {
+    var _ = stream.leave();
   }
 }
