@@ -80,7 +80,7 @@ final class ImportedKeysTest {
 
   @Test
   void ambiguousInputIsNeitherStoredNorShown(@TempDir Path directory) throws IOException {
-    String before = node.run(0, "access-key ls");
+    String before = node.run(0, "access-key ls -o value");
     String shown = node.run(2, "access-key import app shop real-secret-1");
     for (String text :
         List.of(
@@ -92,7 +92,7 @@ final class ImportedKeysTest {
     }
 
     assertThat(shown).doesNotContain("real-secret-1");
-    assertThat(node.run(0, "access-key ls")).isEqualTo(before);
+    assertThat(node.run(0, "access-key ls -o value")).isEqualTo(before);
   }
 
   private static List<Path> filesWith(Path directory, String text) throws IOException {

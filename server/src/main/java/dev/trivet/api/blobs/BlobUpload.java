@@ -116,8 +116,8 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
       throw ErrorCode.BAD_DIGEST.exception(
           "the content has SHA-256 " + hex(sha256) + ", given was " + hex(header.getSha256()));
     }
-    objects.requireNoDeny(log, caller, ObjectCommand.newBuilder().setPut(asPut()).build());
     Content stored = content().commit();
+    objects.requireNoDeny(log, caller, ObjectCommand.newBuilder().setPut(asPut()).build());
     Manifest.Builder manifest =
         Manifest.newBuilder()
             .setSizeBytes(stored.getSizeBytes())
