@@ -75,6 +75,29 @@ final class WebhookCommandsTest {
   }
 
   @Test
+  void aNewUrlKeepsTheTokenButNeverTakesItToAnotherServer() throws IOException {
+    Path token = Files.writeString(directory.resolve("kept-token"), "kept");
+    node.run(0, "webhook set moved " + receiver.url("/a") + " --delay 1h --token-file " + token);
+    assertThat(node.run(0, "webhook ls")).containsPattern("moved .*token +not confirmed");
+
+    node.run(0, "webhook set moved " + receiver.url("/moved"));
+    node.run(0, "webhook test moved");
+    assertThat(node.run(0, "webhook ls")).containsPattern("moved .*token +works");
+    try (WebhookReceiver other = new WebhookReceiver()) {
+      assertThat(node.run(2, "webhook set moved " + other.url("/"))).contains("remove the token");
+      node.run(0, "webhook set moved --no-token " + other.url("/"));
+      node.run(0, "webhook test moved");
+
+      assertThat(other.at("/").getFirst().headers().getFirst("Authorization")).isNull();
+    }
+    assertThat(receiver.at("/moved").getFirst().headers().getFirst("Authorization"))
+        .isEqualTo("Bearer kept");
+    node.run(7, "webhook test moved");
+    assertThat(node.run(0, "webhook ls")).containsPattern("moved .*failing since");
+    node.run(0, "webhook rm moved");
+  }
+
+  @Test
   void aRejectedEventIsSkippedAndAnOverflowIsDismissed() throws IOException {
     node.run(0, "webhook set small " + receiver.url("/small") + " --type events --queue-limit 2");
     node.run(0, "bucket create inbox");
@@ -83,7 +106,10 @@ final class WebhookCommandsTest {
 
     node.putAll("inbox", List.of("rejected", "queued", "dropped"));
     await()
-        .until(() -> node.run(0, "webhook ls").matches("(?s).*2 of 2 queued, 1 dropped +since.*"));
+        .until(
+            () ->
+                node.run(0, "webhook ls")
+                    .matches("(?s).*2 of 2 queued, 1 dropped +failing since.*"));
     assertThat(node.run(0, "cluster status")).contains("Webhook small has dropped 1 bucket event");
     assertThat(node.run(0, "webhook skip small")).contains("inbox/rejected");
     node.run(0, "webhook dismiss small");
@@ -149,7 +175,7 @@ final class WebhookCommandsTest {
 
       node.run(0, "webhook test private");
       assertThat(node.run(7, "webhook test public")).contains("--receiver-ca");
-      assertThat(node.run(0, "webhook ls")).containsOnlyOnce("private CA");
+      assertThat(node.run(0, "webhook ls")).containsOnlyOnce(", private CA");
       assertThat(node.run(0, "webhook ls -o json")).doesNotContain("PRIVATE KEY");
       node.run(0, "webhook set private --receiver-ca " + other.authority());
       node.run(7, "webhook test private");

@@ -89,6 +89,9 @@ public final class FeatureLevel {
         || command.getObject().getUpdateBucket().hasSkipsBackups()) {
       return VERSION_0_7;
     }
+    if (command.getWebhook().getProgress().getIsDelivered()) {
+      return VERSION_0_7;
+    }
     if (command.getStandby().getBegin().getLogIndex() != 0
         || command.getBackupRun().getHistory().getAdded().getLacksStacks()
         || ServerReports.concernsFailover(command.getServerReport())) {

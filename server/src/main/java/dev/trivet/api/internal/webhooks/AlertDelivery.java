@@ -6,7 +6,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.webhooks.ReportedProblems;
-import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Table;
@@ -61,7 +60,7 @@ final class AlertDelivery {
       send(webhook, alert, status);
     }
     if (uncommitted != null && status.getVerdict().getHasQuorum()) {
-      node.record(webhook, WebhookProgress.newBuilder().setReported(uncommitted).setError(""));
+      node.record(webhook, node.delivered().setReported(uncommitted).setError(""));
       uncommitted = null;
       saveLocally();
     }

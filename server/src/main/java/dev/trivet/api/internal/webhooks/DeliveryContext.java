@@ -9,6 +9,7 @@ import dev.trivet.proto.webhooks.WebhookCommand;
 import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.internal.webhooks.WebhookRows;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
@@ -55,9 +56,17 @@ record DeliveryContext(
 
   /** Commits the result of a request if it differs from the last one. */
   void recordResult(WebhookRecord webhook, String error) {
-    if (!error.equals(webhook.getError())) {
-      record(webhook, WebhookProgress.newBuilder().setError(error));
+    WebhookProgress.Builder progress = error.isEmpty() ? delivered() : WebhookProgress.newBuilder();
+    if (!error.equals(webhook.getError())
+        || (progress.getIsDelivered() && !webhook.getIsConfirmed())) {
+      record(webhook, progress.setError(error));
     }
+  }
+
+  /** Begins the progress of a webhook whose receiver has accepted a request. */
+  WebhookProgress.Builder delivered() {
+    return WebhookProgress.newBuilder()
+        .setIsDelivered(read(FeatureLevel::in) >= FeatureLevel.VERSION_0_7);
   }
 
   /** Commits progress, or throws. */

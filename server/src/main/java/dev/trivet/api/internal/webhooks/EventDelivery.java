@@ -3,7 +3,6 @@ package dev.trivet.api.internal.webhooks;
 import com.google.common.util.concurrent.Futures;
 import dev.trivet.proto.webhooks.BucketEvent;
 import dev.trivet.proto.webhooks.WebhookConfig;
-import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import dev.trivet.state.internal.webhooks.WebhookRows;
 import dev.trivet.store.ReadView;
@@ -78,7 +77,7 @@ final class EventDelivery {
     timer.schedule(error.isEmpty(), 0);
     failedHead = error.isEmpty() ? -1 : head;
     if (head > webhook.getHead()) {
-      node.record(webhook, WebhookProgress.newBuilder().setHead(head).setError(error));
+      node.record(webhook, node.delivered().setHead(head).setError(error));
     } else if (!error.isEmpty()) {
       node.recordResult(webhook, error);
     }

@@ -2,8 +2,10 @@ package dev.trivet.api.internal.webhooks;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.webhooks.WebhookSettings;
+import dev.trivet.proto.webhooks.WebhookTarget;
 import dev.trivet.proto.webhooks.WebhookType;
 import dev.trivet.state.internal.webhooks.WebhookRows;
+import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
 /**
@@ -26,6 +28,17 @@ final class WebhookRequests {
         NAME.matcher(name).matches(),
         "a webhook's name has 1 to 63 letters, digits, '_', '.' and '-', and does not begin with '.' or '-'");
     return name;
+  }
+
+  /** The target to store. A token never follows the URL to another server unasked. */
+  static WebhookTarget target(WebhookTarget given, WebhookTarget old) {
+    WebhookTarget target = old.toBuilder().mergeFrom(given).build();
+    if (!given.hasToken() && !old.getToken().isEmpty()) {
+      require(
+          ReceiverAddress.of(target).origin().equals(ReceiverAddress.of(old).origin()),
+          "the webhook's token is for another scheme, host or port: give a token for this URL, or remove the token");
+    }
+    return target;
   }
 
   /** The settings to store: those given, then those of the webhook so far, then the defaults. */
@@ -83,7 +96,11 @@ final class WebhookRequests {
   private static long period(String what, long millis) {
     require(
         millis >= MIN_MILLIS && millis <= MAX_MILLIS,
-        "the " + what + " must be between 1 second and 24 hours, got " + millis + " ms");
+        "the "
+            + what
+            + " must be between 1 second and 24 hours, got "
+            + BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString()
+            + " s");
     return millis;
   }
 

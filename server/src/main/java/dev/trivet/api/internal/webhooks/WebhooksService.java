@@ -73,7 +73,10 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
     WebhookConfig old =
         Objects.requireNonNullElse(node.find(name), WebhookRecord.getDefaultInstance()).getConfig();
     require(request.hasTarget() || old.hasSettings(), "a new webhook needs a URL");
-    WebhookConfig config = request.hasTarget() ? cipher.encrypt(request.getTarget()) : old;
+    WebhookConfig config =
+        request.hasTarget()
+            ? cipher.encrypt(WebhookRequests.target(request.getTarget(), targetOf(old)))
+            : old;
     WebhookSettings settings =
         WebhookRequests.settings(request.getSettings(), old.getSettings(), config.getOrigin());
     requireNoRule(
@@ -131,7 +134,7 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
           return set(
               SetWebhookRequest.newBuilder()
                   .setName(request.getName())
-                  .setTarget(target)
+                  .setTarget(target.toBuilder().setToken(target.getToken()))
                   .setSettings(request.getConfig().getSettings())
                   .build());
         });
@@ -180,14 +183,14 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
           default -> AlertMessages.of(webhook, AlertMessages.Change.TEST, status);
         };
     String error = node.sender().sendNow(webhook.getConfig(), payload);
+    // A receiver may accept the test and still reject a queued event.
+    if (!error.isEmpty() || WebhookRows.queued(webhook) == 0) {
+      node.recordResult(webhook, error);
+    }
     if (!error.isEmpty()) {
       throw ErrorCode.WEBHOOK_FAILED.exception(
-          "%s failed to call webhook %s: %s"
+          "node %s failed to call webhook %s: %s"
               .formatted(status.getAnsweringMember(), webhook.getName(), error));
-    }
-    // A receiver may accept the test and still reject a queued event.
-    if (WebhookRows.queued(webhook) == 0) {
-      node.recordResult(webhook, "");
     }
     return describe(latest(webhook.getName()));
   }
@@ -292,12 +295,19 @@ final class WebhooksService extends WebhooksGrpc.WebhooksImplBase {
         Calls.accepted(Calls.await(log.propose(Command.newBuilder().setWebhook(command).build())));
   }
 
-  private static Webhook describe(WebhookRecord webhook) {
+  /** Empty if there is none that this node can read. */
+  private WebhookTarget targetOf(WebhookConfig config) {
+    return Objects.requireNonNullElse(cipher.targetOf(config), WebhookTarget.getDefaultInstance());
+  }
+
+  private Webhook describe(WebhookRecord webhook) {
     WebhookSettings settings = webhook.getConfig().getSettings();
     return Webhook.newBuilder()
         .setName(webhook.getName())
         .setSettings(settings)
         .setOrigin(webhook.getConfig().getOrigin())
+        .setHasToken(!targetOf(webhook.getConfig()).getToken().isEmpty())
+        .setIsConfirmed(webhook.getIsConfirmed())
         .setError(webhook.getError())
         .setFailingSinceMillis(webhook.getFailingSinceMillis())
         .setQueuedEvents(WebhookRows.queued(webhook))

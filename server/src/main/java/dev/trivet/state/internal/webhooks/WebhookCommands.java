@@ -54,7 +54,7 @@ public final class WebhookCommands {
     }
     WebhookRecord.Builder webhook = WebhookRows.findOrCreate(context, command.getName());
     if (!webhook.getConfig().getEncryptedTarget().equals(command.getSet().getEncryptedTarget())) {
-      webhook.clearError().clearFailingSinceMillis();
+      webhook.clearError().clearFailingSinceMillis().clearIsConfirmed();
     }
     WebhookRows.save(context, webhook.setConfig(command.getSet()));
     return DONE;
@@ -92,6 +92,9 @@ public final class WebhookCommands {
         webhook.setFailingSinceMillis(context.timeMillis());
       }
       webhook.setError(progress.getError());
+    }
+    if (progress.getIsDelivered()) {
+      webhook.setIsConfirmed(true);
     }
     if (progress.hasReported()) {
       webhook.setReported(progress.getReported());

@@ -68,8 +68,7 @@ final class WebhookSetCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "URL",
-      description =
-          "The http or https URL, or - to read it from standard input. A new URL also replaces the token.")
+      description = "The http or https URL, or - to read it from standard input.")
   private @Nullable String url;
 
   @Option(
@@ -84,6 +83,9 @@ final class WebhookSetCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description = "A file with a bearer token for the receiver, or - for standard input.")
   private @Nullable String tokenFile;
+
+  @Option(names = "--no-token", description = "Remove the token.")
+  private boolean removesToken;
 
   @Option(
       names = "--receiver-ca",
@@ -123,13 +125,19 @@ final class WebhookSetCommand implements Callable<Integer> {
   public Integer call() {
     SetWebhookRequest.Builder request =
         SetWebhookRequest.newBuilder().setName(name).setSettings(settings());
+    if (url != null && url.isBlank()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("the URL is empty");
+    }
     if (url != null) {
       request
           .getTargetBuilder()
-          .setUrl(url.equals("-") ? read("URL", url) : InputText.withoutInvisibleEnds(url))
-          .setToken(tokenFile == null ? "" : read("token", tokenFile));
-    } else if (tokenFile != null) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("give the URL together with --token-file");
+          .setUrl(url.equals("-") ? read("URL", url) : InputText.withoutInvisibleEnds(url));
+    }
+    if (tokenFile != null && removesToken) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give --token-file or --no-token, not both");
+    }
+    if (tokenFile != null || removesToken) {
+      request.getTargetBuilder().setToken(tokenFile == null ? "" : read("token", tokenFile));
     }
     try (TrivetClient client = connection.connect()) {
       Webhook webhook = client.webhooks().set(request.build());

@@ -107,16 +107,18 @@ public final class WebhooksCommand {
   }
 
   private static Table table(ListWebhooksResponse all) {
-    Table table = new Table("NAME", "TYPE", "RECEIVER", "DETAILS", "ERROR");
+    Table table = new Table("NAME", "TYPE", "RECEIVER", "DETAILS", "STATE");
     for (Webhook webhook : all.getWebhooksList()) {
       table.row(
           webhook.getName(),
           typeOf(webhook),
           webhook.getOrigin().isEmpty() ? "-" : webhook.getOrigin(),
-          details(webhook) + (webhook.getSettings().hasCaCertificates() ? ", private CA" : ""),
+          details(webhook)
+              + (webhook.getHasToken() ? ", token" : "")
+              + (webhook.getSettings().hasCaCertificates() ? ", private CA" : ""),
           webhook.getError().isEmpty()
-              ? "-"
-              : "since "
+              ? (webhook.getIsConfirmed() ? "works" : "not confirmed")
+              : "failing since "
                   + Instant.ofEpochSecond(webhook.getFailingSinceMillis() / 1000)
                   + ": "
                   + webhook.getError());
