@@ -38,6 +38,7 @@ import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.replicate.CommandLog;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
@@ -117,6 +118,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         () -> {
           try (ReadView view = objects.view()) {
             Caller caller = authInterceptor.caller();
+            StorageAccess access = caller.storage(view);
             List<BucketRecord> found =
                 request.getBucket().isEmpty()
                     ? objects.reader(view, caller).buckets(request.getStartAfter(), MAX_BUCKETS + 1)
@@ -126,6 +128,9 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
                     found.stream()
                         .limit(MAX_BUCKETS)
                         .map(bucket -> withDeadBytes(view, bucket))
+                        .map(
+                            bucket ->
+                                bucket.toBuilder().setIsReadOnly(!access.mayWrite(bucket)).build())
                         .toList())
                 .setMore(found.size() > MAX_BUCKETS)
                 .build();

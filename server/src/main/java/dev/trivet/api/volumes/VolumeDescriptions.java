@@ -5,6 +5,7 @@ import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.List;
@@ -13,8 +14,8 @@ import java.util.List;
 final class VolumeDescriptions {
   private VolumeDescriptions() {}
 
-  static VolumeRecord describe(Rows rows, VolumeRecord volume) {
-    VolumeRecord.Builder described = volume.toBuilder();
+  static VolumeRecord describe(Rows rows, VolumeRecord volume, StorageAccess access) {
+    VolumeRecord.Builder described = volume.toBuilder().setIsReadOnly(!access.mayWrite(volume));
     List<SessionRecord> mounts = VolumeQueries.mounts(rows, volume);
     mounts.forEach(each -> described.addHolders(each.getHolder()));
     List<MountDescription> descriptions =

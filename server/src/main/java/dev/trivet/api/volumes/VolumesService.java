@@ -188,7 +188,11 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     boolean purge = request.getPurge() && read(FeatureLevel::in) >= FeatureLevel.STORAGE_CONTROL;
     Command.Builder command =
         Command.newBuilder()
-            .setDeleteVolume(DeleteVolume.newBuilder().setName(request.getName()).setPurge(purge));
+            .setDeleteVolume(
+                DeleteVolume.newBuilder()
+                    .setName(request.getName())
+                    .setId(request.getId())
+                    .setPurge(purge));
     Outcome outcome =
         Calls.accepted(Calls.await(log.propose(RequestIds.numbered(command).build())));
     if (!outcome.hasVolume()) {
@@ -228,7 +232,8 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
         view -> {
           VolumeRecord volume = ReadableFiles.volume(authInterceptor.caller(), view, request);
           return VolumeResponse.newBuilder()
-              .setVolume(VolumeDescriptions.describe(view, volume))
+              .setVolume(
+                  VolumeDescriptions.describe(view, volume, authInterceptor.caller().storage(view)))
               .setSpace(space.space())
               .build();
         });
@@ -246,7 +251,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
           for (VolumeRecord volume :
               request.getTrash() ? Trash.volumes(view) : VolumeQueries.volumes(view)) {
             if (access.mayRead(volume)) {
-              list.addVolumes(VolumeDescriptions.describe(view, volume));
+              list.addVolumes(VolumeDescriptions.describe(view, volume, access));
             }
           }
           return list.build();

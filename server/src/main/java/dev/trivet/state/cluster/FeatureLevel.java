@@ -89,7 +89,11 @@ public final class FeatureLevel {
         || command.getObject().getUpdateBucket().hasSkipsBackups()) {
       return VERSION_0_7;
     }
-    if (command.getWebhook().getProgress().getIsDelivered()) {
+    if (command.getPurgeTrash().getId() != 0
+        || command.getDeleteVolume().getId() != 0
+        || command.getVolumeSnapshot().getDelete().hasId()
+        || command.getVolumeSnapshot().getRollback().hasId()
+        || command.getWebhook().getProgress().getIsDelivered()) {
       return VERSION_0_7;
     }
     if (command.getStandby().getBegin().getLogIndex() != 0

@@ -10,6 +10,7 @@ import dev.trivet.proto.volumes.DeleteSnapshot;
 import dev.trivet.proto.volumes.FlushMounts;
 import dev.trivet.proto.volumes.RollbackVolume;
 import dev.trivet.proto.volumes.SnapshotCommand;
+import dev.trivet.proto.volumes.SnapshotId;
 import dev.trivet.proto.volumes.SnapshotList;
 import dev.trivet.proto.volumes.SnapshotPeriod;
 import dev.trivet.proto.volumes.VolumeSnapshot;
@@ -91,13 +92,27 @@ public final class SnapshotCommands {
   private Outcome delete(DeleteSnapshot command) {
     VolumeRecord volume = writable(command.getVolume());
     VolumeSnapshot snapshot = VolumeView.requireSnapshot(context.rows(), volume, command.getName());
+    if (command.hasId()) {
+      requireSame(snapshot, command.getId());
+    }
     Snapshots.delete(context, snapshot);
     return outcome(List.of(snapshot.toBuilder().setVolume(volume.getName()).build()));
+  }
+
+  private static void requireSame(VolumeSnapshot snapshot, SnapshotId id) {
+    if (snapshot.getVolumeId() != id.getVolumeId()
+        || snapshot.getGeneration() != id.getGeneration()) {
+      throw ErrorCode.SNAPSHOT_NOT_FOUND.exception(
+          "another snapshot has taken the name " + snapshot.getName());
+    }
   }
 
   private Outcome rollback(RollbackVolume command) {
     VolumeRecord volume = writable(command.getVolume());
     VolumeSnapshot target = VolumeView.requireSnapshot(context.rows(), volume, command.getName());
+    if (command.hasId()) {
+      requireSame(target, command.getId());
+    }
     Rollback.requireNone(volume);
     requireQuota(volume.getQuotaBytes(), target.getUsedBytes(), target.getInodeCount());
     String replacedName = "before-rollback-" + (volume.getSnapshots().getGeneration() + 1);

@@ -102,6 +102,7 @@ public final class Trash {
     List<VolumeRecord> found =
         volumes(context.rows()).stream()
             .filter(volume -> command.getAll() || volume.getName().equals(command.getName()))
+            .filter(volume -> command.getId() == 0 || volume.getId() == command.getId())
             .toList();
     List<VolumeRecord> allowed = found.stream().filter(mayWrite).toList();
     if (allowed.isEmpty() && !command.getAll()) {

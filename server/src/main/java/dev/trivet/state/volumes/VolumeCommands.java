@@ -305,6 +305,10 @@ public final class VolumeCommands {
     if (volume == null) {
       return notFound(command.getName());
     }
+    if (command.getId() != 0 && command.getId() != volume.getId()) {
+      return EntryContext.refuse(
+          ErrorCode.VOLUME_NOT_FOUND, "another volume has taken the name " + command.getName());
+    }
     boolean isTrashed = !command.getPurge() && Trash.isEnabled(context);
     Outcome rejected = isTrashed ? Trash.refuseIfFull(context, volume) : null;
     if (rejected == null) {

@@ -3,6 +3,7 @@ package dev.trivet.cli.volume;
 import dev.trivet.cli.internal.files.FilesCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.TrivetClient;
@@ -168,8 +169,7 @@ public final class VolumeCommand {
       @Option(
               names = "--owner",
               paramLabel = "USER",
-              description =
-                  "The new owner; '' opens the volume to every user. Needs the root role.")
+              description = "The new owner, or '' for none. Needs the root role.")
           @Nullable String owner,
       @Option(
               names = "--durability",
@@ -255,12 +255,11 @@ public final class VolumeCommand {
       @Option(
               names = "--purge",
               description =
-                  "Destroy it at once. If no volume has this name, destroy those in the trash that do.")
+                  "Destroy it at once. If no volume has this name, destroy the one in the trash that does.")
           boolean purge) {
     try (TrivetClient client = connection.connect()) {
       if (purge && isOnlyInTrash(client, name)) {
-        VolumeOutput.printPurged(
-            client.volumes().purge(PurgeTrash.newBuilder().setName(name).build()), output);
+        VolumeOutput.printPurged(client.volumes().purge(onlyOneNamed(client, name)), output);
         return 0;
       }
       DeleteVolumeResponse removed = client.volumes().delete(name, purge);
@@ -277,6 +276,23 @@ public final class VolumeCommand {
       }
       return 0;
     }
+  }
+
+  /** Names repeat in the trash, which also holds the states that 'swarm restore' has replaced. */
+  private static PurgeTrash onlyOneNamed(TrivetClient client, String name) {
+    List<VolumeRecord> named =
+        client.volumes().trash().stream().filter(each -> each.getName().equals(name)).toList();
+    if (named.isEmpty()) {
+      throw ErrorCode.VOLUME_NOT_FOUND.exception("no such volume in the trash: " + name);
+    }
+    if (named.size() > 1) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              "the trash holds " + named.size() + " volumes with the name " + name),
+          "run 'trivet volume purge %s' with --all, or with an --id from 'trivet volume ls --trash'"
+              .formatted(name));
+    }
+    return PurgeTrash.newBuilder().setName(name).setId(named.getFirst().getId()).build();
   }
 
   private static boolean isOnlyInTrash(TrivetClient client, String name) {
@@ -328,17 +344,29 @@ public final class VolumeCommand {
               paramLabel = "NAME",
               arity = "0..1",
               defaultValue = "",
-              description = "The removed volumes of this name.")
+              description = "The removed volume.")
           String name,
-      @Option(names = "--all", description = "Every removed volume that you may change.")
+      @Option(
+              names = "--id",
+              paramLabel = "ID",
+              defaultValue = "0",
+              description = "Which volume of this name, see 'volume ls --trash'.")
+          long id,
+      @Option(
+              names = "--all",
+              description =
+                  "Every removed volume of this name, or without a name all that you may change.")
           boolean all) {
-    if (all != name.isEmpty()) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("give either NAME or --all");
+    if (all ? id != 0 : name.isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "give NAME, NAME with --id or --all, or only --all");
     }
     try (TrivetClient client = connection.connect()) {
-      VolumeOutput.printPurged(
-          client.volumes().purge(PurgeTrash.newBuilder().setName(name).setAll(all).build()),
-          output);
+      PurgeTrash request =
+          all || id != 0
+              ? PurgeTrash.newBuilder().setName(name).setId(id).setAll(name.isEmpty()).build()
+              : onlyOneNamed(client, name);
+      VolumeOutput.printPurged(client.volumes().purge(request), output);
       return 0;
     }
   }
