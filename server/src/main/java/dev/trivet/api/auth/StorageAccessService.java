@@ -1,20 +1,26 @@
 package dev.trivet.api.auth;
 
 import dev.trivet.api.edge.Calls;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.GetRoleRequest;
 import dev.trivet.proto.api.StorageAccessGrpc;
 import dev.trivet.proto.api.StorageAccessResponse;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.RoleStoragePermission;
+import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
+import java.util.regex.Pattern;
 
 /** Trivet's service StorageAccess: the permissions of roles for volumes and buckets. */
 public final class StorageAccessService extends StorageAccessGrpc.StorageAccessImplBase {
+  private static final Pattern BUCKET_START = Pattern.compile("[a-z0-9.-]*");
+  private static final Pattern VOLUME_START = Pattern.compile("[\\w.-]*");
+
   private final CommandLog log;
   private final Store store;
   private final AuthInterceptor authInterceptor;
@@ -27,13 +33,27 @@ public final class StorageAccessService extends StorageAccessGrpc.StorageAccessI
 
   @Override
   public void grant(RoleStoragePermission request, StreamObserver<StorageAccessResponse> observer) {
-    propose(Command.newBuilder().setGrantStorage(request), observer);
+    Calls.answer(
+        observer,
+        () -> {
+          requireMatchable(request.getPermission());
+          return commit(Command.newBuilder().setGrantStorage(request));
+        });
+  }
+
+  private static void requireMatchable(StoragePermission permission) {
+    boolean isBucket = permission.getKind() == StoragePermission.Kind.BUCKET;
+    if (!(isBucket ? BUCKET_START : VOLUME_START).matcher(permission.getName()).matches()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "this permission would match nothing: a name has only %s; to match all that begin alike, grant a prefix without '*'"
+              .formatted(isBucket ? "a-z, 0-9, '.' and '-'" : "letters, digits, '_', '.' and '-'"));
+    }
   }
 
   @Override
   public void revoke(
       RoleStoragePermission request, StreamObserver<StorageAccessResponse> observer) {
-    propose(Command.newBuilder().setRevokeStorage(request), observer);
+    Calls.answer(observer, () -> commit(Command.newBuilder().setRevokeStorage(request)));
   }
 
   @Override
@@ -50,13 +70,8 @@ public final class StorageAccessService extends StorageAccessGrpc.StorageAccessI
         });
   }
 
-  private void propose(Command.Builder command, StreamObserver<StorageAccessResponse> observer) {
-    Calls.answer(
-        observer,
-        log.propose(command.build()),
-        committed -> {
-          var _ = Calls.accepted(committed);
-          return StorageAccessResponse.getDefaultInstance();
-        });
+  private StorageAccessResponse commit(Command.Builder command) {
+    var _ = Calls.accepted(Calls.await(log.propose(command.build())));
+    return StorageAccessResponse.getDefaultInstance();
   }
 }

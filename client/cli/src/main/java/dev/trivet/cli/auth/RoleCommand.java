@@ -170,10 +170,6 @@ public final class RoleCommand {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "access to a " + kind + " must be read or readwrite");
     }
-    if (name.contains("*")) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "no " + kind + " has '*' in its name: use --prefix to match several");
-    }
     return StoragePermission.newBuilder()
         .setKind(
             kind == Kind.volume ? StoragePermission.Kind.VOLUME : StoragePermission.Kind.BUCKET)
