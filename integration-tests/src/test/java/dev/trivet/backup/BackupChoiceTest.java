@@ -81,7 +81,7 @@ final class BackupChoiceTest {
 
     assertFails(production.attempt(restore + " " + emptied), "only empty directories", full);
     Result volume = production.attempt("backup restore --volume html --as copy" + repo);
-    assertThat(succeeded(volume)).contains("0.0 KiB of files and blobs");
+    assertThat(succeeded(volume)).contains(" B of files and blobs");
     assertThat(volume.err()).contains("volume html has no data", full);
     assertThat(production.files("html")).isEmpty();
 

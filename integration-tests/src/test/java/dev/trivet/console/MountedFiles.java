@@ -54,8 +54,13 @@ final class MountedFiles implements AutoCloseable {
   }
 
   void write(long inode, String content) {
+    write(inode, 0, content);
+  }
+
+  void write(long inode, long offset, String content) {
     ByteString data = ByteString.copyFromUtf8(content);
-    Slice.Builder slice = Slice.newBuilder().setLength(data.size()).setInline(data);
+    Slice.Builder slice =
+        Slice.newBuilder().setOffset(offset).setLength(data.size()).setInline(data);
     mutate(Operation.newBuilder().setWrite(Write.newBuilder().setInode(inode).addSlices(slice)));
   }
 

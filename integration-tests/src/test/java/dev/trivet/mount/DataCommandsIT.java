@@ -145,7 +145,7 @@ final class DataCommandsIT {
     var _ = run("volume import sized " + file(tar("first", "second")));
     var _ = run("volume snapshot create sized a");
     var _ = run("volume snapshot create sized b");
-    assertThat(run("volume snapshot ls sized").err()).contains("would free 0 bytes");
+    assertThat(run("volume snapshot ls sized").err()).contains("would free 0 B");
 
     CompletableFuture<CommandRun> rollback =
         CompletableFuture.supplyAsync(() -> run("volume rollback sized@empty --discard"));
@@ -154,9 +154,9 @@ final class DataCommandsIT {
     CommandRun shared = run("volume snapshot list sized");
     var _ = run("volume snapshot rm sized@a");
 
-    assertThat(shared.out().lines().skip(1)).hasSize(3).allMatch(line -> line.endsWith(" 0"));
-    assertThat(shared.err()).contains("would free 11 bytes");
-    assertThat(run("volume snapshot ls sized").out()).containsPattern("sized@b .* 11\n");
+    assertThat(shared.out().lines().skip(1)).hasSize(3).allMatch(line -> line.endsWith(" 0 B"));
+    assertThat(shared.err()).contains("would free 11 B");
+    assertThat(run("volume snapshot ls sized").out()).containsPattern("sized@b .* 11 B\n");
     assertThat(run("volume snapshot ls sized -o json").out())
         .contains("\"exclusive_bytes\":\"11\"", "\"total_bytes\":\"11\"");
   }

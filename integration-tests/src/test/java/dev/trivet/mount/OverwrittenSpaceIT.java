@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
@@ -55,7 +56,7 @@ final class OverwrittenSpaceIT {
               .until(() -> bytesIn(extents) <= 2L * content.length);
 
           assertThat(trivet(cluster, "volume", "ls"))
-              .containsPattern("v +" + content.length + " .* host7\n");
+              .containsPattern("v +" + ByteSize.format(content.length) + " .* host7\n");
           assertThat(trivet(cluster, "volume", "inspect", "v"))
               .contains(content.length + " live, ", "mounted:  host7, process 1");
         }

@@ -73,7 +73,7 @@ final class BlobCommandsTest {
         .contains("delete a.extra", "1105 unchanged, 1 deleted");
     assertThat(node.run(0, "blob du pages/p").lines())
         .hasSize(1_104)
-        .anyMatch(line -> line.matches("12 +3 +pages/p/"));
+        .anyMatch(line -> line.matches("12 B +3 +pages/p/"));
     assertThat(node.run(0, "blob rm -r --dry-run pages/p")).contains("would delete p/z");
     assertThat(node.run(0, "blob rm -r pages/p")).contains("1105 deleted");
     assertThat(node.run(0, "blob ls pages -o value")).isEqualTo("p2/kept\n");

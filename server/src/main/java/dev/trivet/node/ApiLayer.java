@@ -65,7 +65,9 @@ public final class ApiLayer {
     api.monitoring().add(data.journals()::addMetrics);
     api.monitoring().add(node.runner()::addMetrics);
     api.monitoring().limitNames(options.metricNameLimit());
-    api.monitoring().reportSettings(NodeSettings.of(options));
+    api.monitoring()
+        .diagnoseWith(
+            () -> DataParts.measure(options.data()).putAllSettings(NodeSettings.of(options)));
     return new ApiLayer(node, options, below, api);
   }
 

@@ -1,11 +1,15 @@
 package dev.trivet.node;
 
+import com.google.common.collect.Streams;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.monitor.NodeDiagnostics;
 import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.store.Store;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /**
  * The parts of a member's data directory. Opening a missing part would recreate it empty: a node
@@ -36,6 +40,23 @@ final class DataParts {
   /** Makes the existence of all parts durable. The caller syncs the data directory itself. */
   static void sync(Path folder) throws IOException {
     RaftFiles.sync(folder);
+  }
+
+  /** Measures all but the extents, which may be millions of files. */
+  static NodeDiagnostics.Builder measure(Path folder) {
+    long storeBytes = sizeOf(folder.resolve(STORE).toFile());
+    long logBytes =
+        Stream.of("raft", "journal", "segments", SPOOL)
+            .mapToLong(part -> sizeOf(folder.resolve(part).toFile()))
+            .sum();
+    return NodeDiagnostics.newBuilder().setStoreBytes(storeBytes).setLogBytes(logBytes);
+  }
+
+  /** Unlike {@link Files#walk}, this accepts that files disappear meanwhile. */
+  private static long sizeOf(File tree) {
+    return Streams.stream(com.google.common.io.Files.fileTraverser().breadthFirst(tree))
+        .mapToLong(File::length)
+        .sum();
   }
 
   private static void require(boolean isThere, Path folder, String part) {

@@ -28,6 +28,8 @@ import dev.trivet.cli.kv.WatchCommand;
 import dev.trivet.cli.options.TypedValues;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.usage.DfCommand;
+import dev.trivet.cli.usage.TopCommand;
 import dev.trivet.cli.volume.CsiCommand;
 import dev.trivet.cli.volume.MountCommand;
 import dev.trivet.cli.volume.UmountCommand;
@@ -77,6 +79,8 @@ public final class Cli {
           "standby",
           "snapshot",
           "cluster",
+          "df",
+          "top",
           "scrub",
           "webhook",
           "user",
@@ -184,6 +188,8 @@ public final class Cli {
       case "standby" -> new StandbyCommand();
       case "snapshot" -> new SnapshotCommand();
       case "cluster" -> new ClusterCommand();
+      case "df" -> new DfCommand();
+      case "top" -> new TopCommand();
       case "scrub" -> new ScrubCommand();
       case "webhook" -> new WebhooksCommand();
       case "user" -> new UserCommand();

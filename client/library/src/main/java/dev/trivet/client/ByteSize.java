@@ -44,4 +44,17 @@ public final class ByteSize {
           "'" + text + "' is above " + Long.MAX_VALUE + " bytes", e);
     }
   }
+
+  /** Writes a number of bytes for people, rounded, such as "512 B", "1.5 MiB" or "120 GiB". */
+  public static String format(long bytes) {
+    double value = (double) bytes;
+    int power = 0;
+    for (; value >= 1 << UNIT_SHIFT && power < UNITS.length(); power++) {
+      value /= 1 << UNIT_SHIFT;
+    }
+    BigDecimal rounded =
+        BigDecimal.valueOf(value).setScale(value < 100 ? 1 : 0, RoundingMode.HALF_UP);
+    String prefix = power == 0 ? "" : Character.toUpperCase(UNITS.charAt(power - 1)) + "i";
+    return rounded.stripTrailingZeros().toPlainString() + " " + prefix + "B";
+  }
 }

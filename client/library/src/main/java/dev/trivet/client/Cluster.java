@@ -71,7 +71,14 @@ public final class Cluster {
 
   /** Returns each member's activity in the last hour. */
   public GetHistoryResponse history() {
-    return calls.read(MonitorGrpc.getGetHistoryMethod(), GetHistoryRequest.getDefaultInstance());
+    return historyAfter(0);
+  }
+
+  /** Returns the part of {@link #history} that is newer than a time of the cluster's clock. */
+  public GetHistoryResponse historyAfter(long millis) {
+    return calls.read(
+        MonitorGrpc.getGetHistoryMethod(),
+        GetHistoryRequest.newBuilder().setAfterMillis(millis).build());
   }
 
   /** Returns each member's metrics, settings and events. Needs the root role. */

@@ -30,6 +30,12 @@ final class ByteSizeTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"0,0 B", "1000,1000 B", "1536,1.5 KiB", "10485760,10 MiB", "129385889792,121 GiB"})
+  void aSizeIsWrittenInItsLargestUnit(long bytes, String text) {
+    assertThat(ByteSize.format(bytes)).isEqualTo(text);
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {"", "k", "1x", "-1", "1.5", "1,5g", "1ib", "1e3", "9223372036854775808", "8192p"})
   void aMalformedOrTooLargeSizeIsRejectedAndQuoted(String text) {

@@ -38,7 +38,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -75,7 +74,7 @@ public final class Monitoring implements AutoCloseable {
   private final Semaphore scraping = new Semaphore(1, true);
 
   private volatile @Nullable Integer nameLimit;
-  private volatile Map<String, String> settings = Map.of();
+  private volatile Supplier<NodeDiagnostics.Builder> diagnostics = NodeDiagnostics::newBuilder;
 
   /** Confined to the duty, as are the next two fields. */
   private final Sampler sampler = new Sampler(requests, System.nanoTime());
@@ -129,9 +128,7 @@ public final class Monitoring implements AutoCloseable {
 
   public void start(DutyRunner runner) {
     audit.start();
-    node.recent()
-        .diagnoseWith(
-            () -> NodeDiagnostics.newBuilder().setMetrics(metrics()).putAllSettings(settings));
+    node.recent().diagnoseWith(() -> diagnostics.get().setMetrics(metrics()));
     interval = node.clock().millis() / Sampler.INTERVAL_MILLIS;
     node.recent().addEvent(Event.Kind.NODE_STARTED, node.peers().self().name() + " started");
     runner.start(duty);
@@ -165,9 +162,9 @@ public final class Monitoring implements AutoCloseable {
     nameLimit = limit;
   }
 
-  /** Sets what diagnostics show of this node's options. It must hold no secret. */
-  public void reportSettings(Map<String, String> shown) {
-    settings = Map.copyOf(shown);
+  /** Sets what diagnostics show of this node's options and files. It must hold no secret. */
+  public void diagnoseWith(Supplier<NodeDiagnostics.Builder> source) {
+    diagnostics = source;
   }
 
   /** Returns the interceptors preceded by those that count and audit calls of this protocol. */

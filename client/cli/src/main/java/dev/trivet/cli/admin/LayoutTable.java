@@ -1,9 +1,8 @@
 package dev.trivet.cli.admin;
 
-import static dev.trivet.cli.output.ProgressBar.size;
-
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.layout.LayoutMember;
@@ -23,7 +22,7 @@ final class LayoutTable {
     Map<String, String> available = new HashMap<>();
     for (MemberStatus member : status.getMembersList()) {
       if (member.getIsReachable()) {
-        available.put(member.getName(), size(member.getDiskAvailableBytes()));
+        available.put(member.getName(), ByteSize.format(member.getDiskAvailableBytes()));
       }
     }
     Table table = new Table("STORAGE", "ZONE", "STATE", "SHARE", "TARGET", "HOLDS", "AVAILABLE");
@@ -35,15 +34,15 @@ final class LayoutTable {
           state(share),
           percent(share.getPartitions()),
           percent(share.getTargetPartitions()),
-          size(share.getHeldBytes()),
+          ByteSize.format(share.getHeldBytes()),
           available.getOrDefault(member.getName(), "-"));
     }
     table.print(output);
     output.line(
         "data: %s in three copies, room for %s more"
             .formatted(
-                size(status.getLayout().getDataBytes()),
-                size(status.getSpace().getAvailableBytes())));
+                ByteSize.format(status.getLayout().getDataBytes()),
+                ByteSize.format(status.getSpace().getAvailableBytes())));
     output.line(progress(status.getLayout()));
     List<MemberShare> shares = status.getLayout().getMembersList();
     if (shares.stream().anyMatch(MemberShare::hasIsLossHealable)) {
@@ -72,7 +71,7 @@ final class LayoutTable {
                 .formatted(
                     layout.getMovesDone(),
                     layout.getMovesDone() + layout.getMovesLeft(),
-                    size(layout.getBytesLeft()));
+                    ByteSize.format(layout.getBytesLeft()));
     if (!layout.getBlockedReason().isEmpty()) {
       return text + "; BLOCKED: " + layout.getBlockedReason();
     }

@@ -17,8 +17,8 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -255,7 +255,7 @@ public final class BackupCommand {
             isDryRun ? "would remove" : "removed",
             report.getRemovedIdsCount(),
             report.getRemovedFiles(),
-            ProgressBar.size(report.getRemovedBytes()),
+            ByteSize.format(report.getRemovedBytes()),
             report.getKeptIdsCount());
   }
 
@@ -311,8 +311,8 @@ public final class BackupCommand {
           backup.getVolumes(),
           backup.getBuckets(),
           backup.getLeftOut(),
-          ProgressBar.size(backup.getSizeBytes()),
-          ProgressBar.size(backup.getSentBytes()),
+          ByteSize.format(backup.getSizeBytes()),
+          ByteSize.format(backup.getSentBytes()),
           backup.getLostExtents() > 0
               ? "INCOMPLETE"
               : backup.getLacksStacks() ? "NO-STACKS" : "complete");
@@ -326,7 +326,7 @@ public final class BackupCommand {
       table.row(
           section.getKind().name().toLowerCase(Locale.ROOT),
           section.getName(),
-          ProgressBar.size(section.getSizeBytes()));
+          ByteSize.format(section.getSizeBytes()));
     }
     ClaimColumn.addTo(table, listing.getSectionsList().stream().map(Section::getClaim).toList());
     table.print(output);

@@ -15,7 +15,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -194,8 +194,8 @@ final class BackupCreateCommand implements Callable<Integer> {
             backup.getUsers(),
             backup.getVolumes(),
             backup.getBuckets(),
-            ProgressBar.size(backup.getSizeBytes()),
-            ProgressBar.size(backup.getSentBytes()),
+            ByteSize.format(backup.getSizeBytes()),
+            ByteSize.format(backup.getSentBytes()),
             storage.location());
   }
 }

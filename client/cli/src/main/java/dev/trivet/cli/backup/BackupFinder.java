@@ -9,7 +9,7 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -272,7 +272,7 @@ final class BackupFinder {
                           Sections.describe(each),
                           backup.getId(),
                           earlier.getId(),
-                          ProgressBar.size(each.getSizeBytes())));
+                          ByteSize.format(each.getSizeBytes())));
             }
           }
           return empty.isEmpty();
@@ -302,7 +302,7 @@ final class BackupFinder {
                           volume.getName(),
                           backup.getId(),
                           earlier.getId(),
-                          ProgressBar.size(volume.getSizeBytes())));
+                          ByteSize.format(volume.getSizeBytes())));
             }
           }
           return false;

@@ -16,7 +16,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -265,6 +265,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
     output.line("restored from backup " + report.getBackupId() + ":");
     report.getSectionsList().forEach(section -> output.line("  " + Sections.describe(section)));
     long bytes = report.getSectionsList().stream().mapToLong(Section::getSizeBytes).sum();
-    output.line(ProgressBar.size(bytes) + " of files and blobs came back");
+    output.line(ByteSize.format(bytes) + " of files and blobs came back");
   }
 }

@@ -5,7 +5,7 @@ import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -162,7 +162,7 @@ public final class ServiceBackups implements Backups {
         .progress()
         .note(
             "restored %s of %s"
-                .formatted(ProgressBar.size(report.getSections(0).getSizeBytes()), volume));
+                .formatted(ByteSize.format(report.getSections(0).getSizeBytes()), volume));
   }
 
   @Override

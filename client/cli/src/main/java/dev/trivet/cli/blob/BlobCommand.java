@@ -6,6 +6,7 @@ import dev.trivet.cli.internal.buckets.BucketCommand;
 import dev.trivet.cli.internal.buckets.BucketRmCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.ListedVersion;
@@ -69,9 +70,11 @@ public final class BlobCommand {
         () -> List.of(id + " " + version.getKey()),
         () ->
             output.line(
-                "%12s  %s  %-16s  %-6s  %s"
+                "%9s  %s  %-16s  %-6s  %s"
                     .formatted(
-                        manifest.getIsDeleteMarker() ? "deleted" : manifest.getSizeBytes(),
+                        manifest.getIsDeleteMarker()
+                            ? "deleted"
+                            : ByteSize.format(manifest.getSizeBytes()),
                         Instant.ofEpochMilli(manifest.getModifiedMillis()),
                         id,
                         version.getIsLatest() ? "latest" : "",
@@ -93,9 +96,9 @@ public final class BlobCommand {
                 output.line(blob.getKey());
               } else {
                 output.line(
-                    "%12d  %s  %s"
+                    "%9s  %s  %s"
                         .formatted(
-                            manifest.getSizeBytes(),
+                            ByteSize.format(manifest.getSizeBytes()),
                             Instant.ofEpochMilli(manifest.getModifiedMillis()),
                             blob.getKey()));
               }

@@ -4,6 +4,7 @@ import dev.trivet.cli.internal.buckets.BlobAddress;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.cli.BlobUsage;
@@ -39,7 +40,7 @@ final class BlobDuCommand implements Callable<Integer> {
   private String place = "";
 
   private final Map<String, BlobUsage.Builder> lines = new LinkedHashMap<>();
-  private final Table table = new Table("BYTES", "BLOBS", "NAME");
+  private final Table table = new Table("SIZE", "BLOBS", "NAME");
   private final BlobUsage.Builder total = BlobUsage.newBuilder().setName("total");
 
   @Override
@@ -68,7 +69,9 @@ final class BlobDuCommand implements Callable<Integer> {
       finished.forEach(output::message);
     } else if (!output.isValue()) {
       finished.forEach(
-          line -> table.row(line.getSizeBytes(), line.getObjectCount(), line.getName()));
+          line ->
+              table.row(
+                  ByteSize.format(line.getSizeBytes()), line.getObjectCount(), line.getName()));
       table.flush(output);
     }
   }

@@ -1,6 +1,7 @@
 package dev.trivet.cli.output;
 
 import dev.trivet.client.BlobSource;
+import dev.trivet.client.ByteSize;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class ProgressBar implements AutoCloseable {
   private static String line(long done, long total, double seconds) {
     long rate = Math.round(done / seconds);
     if (total <= 0) {
-      return "%s  %s/s".formatted(size(done), size(rate));
+      return "%s  %s/s".formatted(ByteSize.format(done), ByteSize.format(rate));
     }
     double share = Math.min(1, (double) done / total);
     int filled = (int) (share * WIDTH);
@@ -90,20 +91,10 @@ public final class ProgressBar implements AutoCloseable {
         "#".repeat(filled),
         "-".repeat(WIDTH - filled),
         (int) (share * 100),
-        size(done),
-        size(total),
-        size(rate),
+        ByteSize.format(done),
+        ByteSize.format(total),
+        ByteSize.format(rate),
         estimate);
-  }
-
-  /** A number of bytes for people, such as "1.5 MiB". */
-  public static String size(long bytes) {
-    double value = bytes / 1024.0;
-    int unit = 0;
-    for (; value >= 1024 && unit < 3; unit++) {
-      value /= 1024;
-    }
-    return String.format(Locale.ROOT, "%.1f %ciB", value, "KMGT".charAt(unit));
   }
 
   /** A source whose bytes are counted once, however often it is retried. */

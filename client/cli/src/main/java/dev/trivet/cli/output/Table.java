@@ -1,5 +1,6 @@
 package dev.trivet.cli.output;
 
+import dev.trivet.client.ByteSize;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,6 +13,11 @@ public final class Table {
   public Table(String... titles) {
     rows.add(new ArrayList<>(List.of(titles)));
     widths = new int[titles.length];
+  }
+
+  /** The cell of a quota, where 0 stands for none. */
+  public static String limit(long bytes) {
+    return bytes == 0 ? "none" : ByteSize.format(bytes);
   }
 
   /** A row has as many cells as there are titles. */

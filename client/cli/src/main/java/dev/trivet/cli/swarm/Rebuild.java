@@ -3,7 +3,7 @@ package dev.trivet.cli.swarm;
 import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
@@ -160,7 +160,7 @@ final class Rebuild {
         .formatted(
             sections.stream().filter(each -> each.getKind() == Section.Kind.VOLUME).count(),
             sections.stream().filter(each -> each.getKind() == Section.Kind.BUCKET).count(),
-            ProgressBar.size(sections.stream().mapToLong(Section::getSizeBytes).sum()));
+            ByteSize.format(sections.stream().mapToLong(Section::getSizeBytes).sum()));
   }
 
   private List<String> deploy(ServiceBackups.Stacks stacks, TrivetClient client) {

@@ -3,6 +3,7 @@ package dev.trivet.cli.volume;
 import dev.trivet.cli.internal.output.ClaimColumn;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.internal.input.SharingModes;
 import dev.trivet.client.volumes.MountStates;
@@ -38,17 +39,17 @@ final class VolumeOutput {
   static void printTable(List<VolumeRecord> volumes, Output output) {
     Table table =
         new Table(
-            "VOLUME", "BYTES", "QUOTA", "FILES", "MOUNTED", "CREATED", "OWNER", "DEAD", "HOST");
+            "VOLUME", "SIZE", "QUOTA", "FILES", "MOUNTED", "CREATED", "OWNER", "DEAD", "HOST");
     for (VolumeRecord volume : volumes) {
       table.row(
           volume.getName(),
-          volume.getUsedBytes(),
-          shortQuota(volume),
+          ByteSize.format(volume.getUsedBytes()),
+          Table.limit(volume.getQuotaBytes()),
           volume.getInodeCount(),
           mounted(volume),
           Instant.ofEpochMilli(volume.getCreatedMillis()),
           owner(volume),
-          volume.getDeadBytes(),
+          ByteSize.format(volume.getDeadBytes()),
           host(volume));
     }
     ClaimColumn.addTo(table, volumes.stream().map(VolumeRecord::getClaim).toList());
@@ -56,12 +57,12 @@ final class VolumeOutput {
   }
 
   static void printTrash(List<VolumeRecord> volumes, Output output) {
-    Table table = new Table("VOLUME", "ID", "BYTES", "REMOVED", "EXPIRES", "OWNER");
+    Table table = new Table("VOLUME", "ID", "SIZE", "REMOVED", "EXPIRES", "OWNER");
     for (VolumeRecord volume : volumes) {
       table.row(
           volume.getName(),
           volume.getId(),
-          volume.getUsedBytes(),
+          ByteSize.format(volume.getUsedBytes()),
           Instant.ofEpochMilli(volume.getRemovedMillis()),
           Instant.ofEpochMilli(volume.getPurgeMillis()),
           owner(volume));
@@ -161,13 +162,5 @@ final class VolumeOutput {
 
   private static String quota(VolumeRecord volume) {
     return volume.getQuotaBytes() == 0 ? "none" : Long.toString(volume.getQuotaBytes());
-  }
-
-  /** Exact, in one word, and in a form that --quota accepts. */
-  private static String shortQuota(VolumeRecord volume) {
-    long bytes = volume.getQuotaBytes();
-    List<String> units = List.of("", "KiB", "MiB", "GiB", "TiB", "PiB");
-    int power = Math.min(Long.numberOfTrailingZeros(bytes) / 10, units.size() - 1);
-    return bytes <= 0 ? quota(volume) : (bytes >> (10 * power)) + units.get(power);
   }
 }

@@ -3,6 +3,7 @@ package dev.trivet.cli.volume;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.volumes.SnapshotSchedules;
 import dev.trivet.client.volumes.VolumeSnapshots;
@@ -81,7 +82,7 @@ final class VolumeSnapshotCommand {
       name = "ls",
       description = "List a volume's snapshots, oldest first, with the space that they hold.",
       footer = {
-        "BYTES is the size of a snapshot's files. FREES is what deleting only that snapshot would free.",
+        "SIZE is that of a snapshot's files. FREES is what deleting only that snapshot would free.",
         "Example: trivet volume snapshot ls db"
       })
   int list(
@@ -204,12 +205,12 @@ final class VolumeSnapshotCommand {
   }
 
   private static void printTable(SnapshotList list, Output output) {
-    Table table = new Table("SNAPSHOT", "CREATED", "BYTES", "FILES", "KIND", "FREES");
+    Table table = new Table("SNAPSHOT", "CREATED", "SIZE", "FILES", "KIND", "FREES");
     for (VolumeSnapshot snapshot : list.getSnapshotsList()) {
       table.row(
           fullName(snapshot),
           Instant.ofEpochSecond(snapshot.getCreatedMillis() / 1000),
-          snapshot.getUsedBytes(),
+          ByteSize.format(snapshot.getUsedBytes()),
           snapshot.getInodeCount(),
           switch (snapshot.getPeriod()) {
             case SNAPSHOT_PERIOD_MANUAL -> "manual";
@@ -219,14 +220,16 @@ final class VolumeSnapshotCommand {
             case SNAPSHOT_PERIOD_MONTHLY -> "monthly";
             case UNRECOGNIZED -> "scheduled";
           },
-          snapshot.hasExclusiveBytes() ? Long.toString(snapshot.getExclusiveBytes()) : "-");
+          snapshot.hasExclusiveBytes() ? ByteSize.format(snapshot.getExclusiveBytes()) : "-");
     }
     table.print(output);
     if (list.getIsMeasuring()) {
       output.hint("The sizes are still being measured; run the command again later.");
     } else if (list.hasTotalBytes() && list.getSnapshotsCount() > 0) {
       output.hint(
-          "Deleting all of them would free " + list.getTotalBytes() + " bytes in each copy.");
+          "Deleting all of them would free "
+              + ByteSize.format(list.getTotalBytes())
+              + " in each copy.");
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** The attributes of a file at one instant. */
-record VolumeAttributes(Volume volume, Attributes stored) implements PosixFileAttributes {
+public record VolumeAttributes(Volume volume, Attributes stored) implements PosixFileAttributes {
   /** Equal for the same file, also if two file systems have its volume open. */
   private record Key(Object volume, long inode) {}
 

@@ -5,6 +5,7 @@ import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.Blobs;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ListBucketsResponse;
@@ -55,7 +56,13 @@ public final class BucketCommand {
     }
   }
 
-  @Command(name = "ls", description = "List the buckets.", footer = "Example: trivet bucket ls")
+  @Command(
+      name = "ls",
+      description = "List the buckets.",
+      footer = {
+        "SIZE counts old versions and unfinished uploads, as the quota does.",
+        "Example: trivet bucket ls"
+      })
   int list(@Mixin Connection connection, @Mixin Output output) {
     try (TrivetClient client = connection.connect()) {
       listBuckets(client, output);
@@ -88,12 +95,14 @@ public final class BucketCommand {
       buckets.forEach(bucket -> output.line(bucket.getName()));
       return;
     }
-    Table table = new Table("BUCKET", "BLOBS", "BYTES", "CREATED", "OWNER");
+    Table table = new Table("BUCKET", "BLOBS", "SIZE", "QUOTA", "CREATED", "OWNER");
     for (BucketRecord bucket : buckets) {
       table.row(
           bucket.getName(),
           bucket.getObjectCount(),
-          bucket.getSizeBytes(),
+          ByteSize.format(
+              bucket.getSizeBytes() + bucket.getOldVersionBytes() + bucket.getUploadBytes()),
+          Table.limit(bucket.getQuotaBytes()),
           Instant.ofEpochMilli(bucket.getCreatedMillis()),
           bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
     }

@@ -11,6 +11,7 @@ import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.cli.ImportSummary;
@@ -217,7 +218,7 @@ final class BucketImportCommand implements Callable<Integer> {
             isDryRun ? "dry run: " : "",
             summary.getBucket(),
             summary.getCopied(),
-            ProgressBar.size(summary.getCopiedBytes()),
+            ByteSize.format(summary.getCopiedBytes()),
             summary.getUnchanged(),
             summary.getUpdated(),
             summary.getDeleted(),

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "files",
     description = "List, print, copy and remove a volume's files without mounting it.",
-    subcommands = {FilesLsCommand.class, FilesCpCommand.class},
+    subcommands = {FilesLsCommand.class, FilesDuCommand.class, FilesCpCommand.class},
     synopsisSubcommandLabel = "COMMAND")
 public final class FilesCommand {
   @Command(

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.VolumeFile;
@@ -46,7 +47,7 @@ final class FilesLsCommand implements Callable<Integer> {
       description = "List subdirectories too.")
   private boolean isRecursive;
 
-  private final Table table = new Table("TYPE", "MODE", "OWNER", "BYTES", "MODIFIED", "PATH");
+  private final Table table = new Table("TYPE", "MODE", "OWNER", "SIZE", "MODIFIED", "PATH");
   private long rows;
 
   @Override
@@ -108,7 +109,7 @@ final class FilesLsCommand implements Callable<Integer> {
         file.getType(),
         file.getMode(),
         Integer.toUnsignedString(file.getUid()) + ":" + Integer.toUnsignedString(file.getGid()),
-        file.getSizeBytes(),
+        ByteSize.format(file.getSizeBytes()),
         Instant.ofEpochSecond(Math.floorDiv(file.getModifiedMillis(), 1000)),
         FileNames.printable(name));
     if (++rows % PAGE_ROWS == 0) {

@@ -12,7 +12,16 @@ public enum CommandGroup {
   INSTALL("Install and run", "swarm", "demo", "serve", "volume-plugin", "csi"),
   VOLUMES("Volumes", "volume", "mount", "umount"),
   OBJECTS("Buckets and objects", "bucket", "blob"),
-  OPERATE("Operate and back up", "cluster", "backup", "standby", "doctor", "scrub", "webhook"),
+  OPERATE(
+      "Operate and back up",
+      "cluster",
+      "df",
+      "top",
+      "backup",
+      "standby",
+      "doctor",
+      "scrub",
+      "webhook"),
   ACCESS("Users and access", "user", "role", "access-key", "auth"),
   KEYS(
       "Key-value store",

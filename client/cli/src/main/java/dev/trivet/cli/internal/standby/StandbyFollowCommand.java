@@ -11,7 +11,7 @@ import dev.trivet.cli.internal.backup.TerminalProgress;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.ProgressBar;
+import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -161,7 +161,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
             output.line(
                 result.getIsApplied()
                     ? "applied backup %s; sent %s"
-                        .formatted(result.getBackupId(), ProgressBar.size(result.getSentBytes()))
+                        .formatted(result.getBackupId(), ByteSize.format(result.getSentBytes()))
                     : "the standby has backup " + result.getBackupId() + " already"));
     if (result.getUnusableAccessKeys() > 0) {
       output.hint(
