@@ -37,17 +37,17 @@ final class Browser implements AutoCloseable {
     this.downloads = downloads;
   }
 
+  /** The directory is its home. It offers the client certificate that it finds there, if any. */
   static Browser start(Path directory) throws IOException {
     Path chromium = ForeignProgram.CHROMIUM.require();
     Path downloads = Files.createDirectories(directory.resolve("downloads"));
     URI address = URI.create("http://" + FreePorts.address());
     Path log = directory.resolve("chromedriver.log");
-    Process chromedriver =
+    ProcessBuilder program =
         new ProcessBuilder(
-                ForeignProgram.CHROMEDRIVER.require().toString(), "--port=" + address.getPort())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+            ForeignProgram.CHROMEDRIVER.require().toString(), "--port=" + address.getPort());
+    program.environment().put("HOME", directory.toString());
+    Process chromedriver = program.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       await()
           .atMost(START_LIMIT)
@@ -56,7 +56,12 @@ final class Browser implements AutoCloseable {
           Map.of(
               "binary", chromium.toString(),
               "args", arguments(directory.resolve("profile")),
-              "prefs", Map.of("download.default_directory", downloads.toString()));
+              "prefs",
+                  Map.of(
+                      "download.default_directory",
+                      downloads.toString(),
+                      "profile.content_settings.exceptions.auto_select_certificate",
+                      Map.of("*,*", Map.of("setting", Map.of("filters", List.of(Map.of()))))));
       ImmutableCapabilities capabilities =
           new ImmutableCapabilities(
               "browserName",

@@ -301,9 +301,9 @@ final class ConsoleIT {
     user.fill("Value", "mine");
     root.keys().put("app/mode", "theirs");
     user.click("Save");
-    user.sees("The key has changed since it was loaded.");
-    user.submit("Cancel");
-    user.click("app/mode");
+    user.sees("The key has changed since it was loaded.", "Its value is now: theirs");
+    assertThat(user.valueOf("Value")).isEqualTo("mine");
+    assertThat(valueOf("app/mode")).isEqualTo("theirs");
     user.fill("Value", "merged");
     user.submit("Save");
     assertThat(valueOf("app/mode")).isEqualTo("merged");
@@ -455,13 +455,11 @@ final class ConsoleIT {
     user.click("Keys");
     user.click("team/");
     user.click("team/motto");
-    user.fill("Value", "defaced");
-    user.click("Save");
-    user.sees("Permission denied");
-    assertThat(valueOf("team/motto")).isEqualTo("hello");
+    assertThat(user.valueOf("Value")).isEqualTo("hello");
+    assertThat(user.texts("button")).doesNotContain("Save", "Create key");
 
     root.access().deleteUser("alice");
-    user.sees("Log in");
+    user.sees("Log in", "The cluster has ended your session");
   }
 
   @Test

@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.openqa.selenium.By;
+import org.openqa.selenium.Cookie;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebDriverException;
@@ -125,10 +128,53 @@ final class ConsoleUser {
     return Objects.requireNonNull(find("input, textarea", label).getDomProperty("value"));
   }
 
-  void upload(Path file) {
+  void upload(Path... files) {
+    String paths = Stream.of(files).map(Path::toString).collect(Collectors.joining("\n"));
     eventually()
-        .untilAsserted(
-            () -> driver.findElement(By.cssSelector("[type=file]")).sendKeys(file.toString()));
+        .untilAsserted(() -> driver.findElement(By.cssSelector("[type=file]")).sendKeys(paths));
+  }
+
+  /** Holds back the page's requests whose address has this text, as a slow network does. */
+  void holdRequests(String part) {
+    driver.executeScript(
+        """
+        const [part] = arguments;
+        const released = new Promise((resolve) => (window.release = resolve));
+        const [{ fetch }, { open, send }] = [window, XMLHttpRequest.prototype];
+        const turnOf = async (url) => url.includes(part) && released;
+        window.fetch = (url, options) => turnOf(url).then(() => fetch(url, options));
+        XMLHttpRequest.prototype.open = function (method, url) {
+          open.call(this, method, url);
+          this.send = (body) => turnOf(url).then(() => send.call(this, body));
+        };
+        """,
+        part);
+  }
+
+  void releaseRequests() {
+    driver.executeScript("window.release()");
+  }
+
+  /** Everything that the page holds, also what is hidden, and its address. */
+  String contents() {
+    return driver.getCurrentUrl() + driver.getPageSource();
+  }
+
+  /** The session's cookie, as the value of a request's header. */
+  String cookie() {
+    Cookie cookie = driver.manage().getCookies().iterator().next();
+    return cookie.getName() + "=" + cookie.getValue();
+  }
+
+  /** Lets bash split a command that the page shows into the arguments of {@code trivet}. */
+  static String[] argumentsOf(String command) throws IOException, InterruptedException {
+    Process shell =
+        new ProcessBuilder("bash", "-c", "trivet() { printf '%s\\0' \"$@\"; }; " + command)
+            .redirectErrorStream(true)
+            .start();
+    String words = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(shell.waitFor()).as(words).isZero();
+    return words.split("\0");
   }
 
   /** Clicks a link, and returns the content of the file that the browser saves. */
@@ -205,7 +251,8 @@ final class ConsoleUser {
         .map(LogEntry::getMessage)
         // The browser also logs each call that the API rejects.
         .filter(
-            message -> !message.matches(".*/ui/(api|activity|login|download).* Failed to load.*"))
+            message ->
+                !message.matches(".*/ui/(api|activity|login|download|upload).* Failed to load.*"))
         .toList();
   }
 

@@ -4,6 +4,8 @@ import static dev.trivet.console.ConsoleUser.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.cli.Cli;
+import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.internal.BackupTimes;
 import dev.trivet.local.CommandRun;
@@ -134,6 +136,19 @@ final class ConsoleVerdictIT {
     user.click("Restore " + encrypted);
     user.sees("Volume db (2 KiB)", "Bucket photos (1 MiB)");
     user.checksLayout("backups-restore");
+    String swarmRestore =
+        user.texts("dialog code").stream()
+            .filter(text -> text.startsWith("trivet swarm"))
+            .findFirst()
+            .orElseThrow();
+    String[] arguments = ConsoleUser.argumentsOf(swarmRestore);
+    assertThat(
+            Cli.commandLineFor(List.of(new SwarmCommand()), arguments)
+                .parseArgs(arguments)
+                .subcommand()
+                .subcommand()
+                .<String>matchedOptionValue("--backup", ""))
+        .isEqualTo(encrypted);
     runInAShell(user.valueOf("Command").replace("KEY_FILE", key.toString()));
     user.submit("Done");
     user.click("Restore " + plain);
@@ -293,6 +308,10 @@ final class ConsoleVerdictIT {
     user.click("Start scrub");
     user.submit("Start");
     user.sees("photos/cat.jpg has lost data", "photos/dog.jpg has lost data");
+    user.open("bucket?name=photos");
+    user.click("Download cat.jpg");
+    user.sees("cat.jpg cannot be downloaded.");
+    user.click("Close the message");
   }
 
   @Test
@@ -340,11 +359,8 @@ final class ConsoleVerdictIT {
                     .contains(summary));
   }
 
-  /** Lets bash split the command into words, and runs them. */
   private void runInAShell(String command) throws IOException, InterruptedException {
-    String words =
-        outputOf(List.of("bash", "-c", "trivet() { printf '%s\\0' \"$@\"; }; " + command));
-    succeeded(cluster.run(words.split("\0")));
+    succeeded(cluster.run(ConsoleUser.argumentsOf(command)));
   }
 
   private static String outputOf(List<String> command) throws IOException, InterruptedException {

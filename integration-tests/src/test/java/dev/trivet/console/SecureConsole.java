@@ -4,6 +4,7 @@ import static dev.trivet.console.SecureCluster.PASSWORD;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.local.CommandRun;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthUserAddRequest;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.List;
 final class SecureConsole implements AutoCloseable {
 
   private final Deque<Runnable> closers = new ArrayDeque<>();
+  private final SecureCluster cluster;
   private final TrivetClient root;
   private final ConsoleUser user;
 
@@ -23,7 +25,7 @@ final class SecureConsole implements AutoCloseable {
     try {
       Browser browser = Browser.start(directory);
       closers.push(browser::close);
-      SecureCluster cluster = new SecureCluster(directory, 1);
+      cluster = new SecureCluster(directory, 1);
       closers.push(cluster::close);
       root = cluster.enableAuthentication();
       closers.push(root::close);
@@ -41,6 +43,11 @@ final class SecureConsole implements AutoCloseable {
     var _ =
         AuthGrpc.newBlockingStub(client.channel())
             .userAdd(AuthUserAddRequest.newBuilder().setName(name).setHashedPassword(hash).build());
+  }
+
+  /** Runs a command as root. */
+  CommandRun run(String... words) {
+    return cluster.run(words);
   }
 
   TrivetClient root() {

@@ -19,6 +19,7 @@ import dev.trivet.proto.console.Overview;
 import dev.trivet.proto.console.PresignUrlRequest;
 import dev.trivet.proto.console.PresignUrlResponse;
 import dev.trivet.proto.console.Verdict;
+import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
@@ -112,7 +113,12 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
     try {
       caller.requireUser();
       try (ReadView view = store.view()) {
-        overview.setUser(caller.userName(view)).setIsAdmin(caller.restrictedUser(view) == null);
+        StorageAccess access = caller.storage(view);
+        overview
+            .setUser(caller.userName(view))
+            .setIsAdmin(caller.restrictedUser(view) == null)
+            .setMayCreateVolumes(access.mayCreateVolumes())
+            .setMayCreateBuckets(access.mayCreateBuckets());
       }
       return true;
     } catch (TrivetException _) {

@@ -9,13 +9,17 @@ import dev.trivet.api.port.http.HttpListener;
 import dev.trivet.api.port.http.HttpResponseStream;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.api.PutBlobRequest;
+import dev.trivet.proto.blobs.Precondition;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Streams a request's body into PutBlob. The query names the bucket and key. */
+/**
+ * Streams a request's body into PutBlob. The query names the bucket and key, and has {@code
+ * replace} if the object may exist.
+ */
 record UploadEndpoint(GatewayMethod putBlob) implements Endpoint {
   @Override
   public HttpListener begin(HttpCall call, Metadata credentials, HttpResponseStream http) {
@@ -25,6 +29,8 @@ record UploadEndpoint(GatewayMethod putBlob) implements Endpoint {
             .setBucket(query.get("bucket"))
             .setKey(query.get("key"))
             .setContentType(call.headers().getOrDefault("content-type", ""))
+            .setPrecondition(
+                Precondition.newBuilder().setMustBeAbsent(query.get("replace").isEmpty()))
             .build();
     return putBlob.start(
         credentials,

@@ -264,9 +264,16 @@ public final class ClusterVerdict {
           isUnused
               ? "run 'trivet cluster remove " + name + "': it holds no data and no vote"
               : "check its network";
+      boolean isBackEmpty =
+          status.getMembersList().stream()
+              .anyMatch(other -> other.getName().equals(name) && other.getRole().equals("WAITING"));
       return Optional.of(
           warning(
-              Kind.MEMBER_DOWN, name + " is unreachable", "start " + name + ", or " + otherwise));
+              Kind.MEMBER_DOWN,
+              name + " is unreachable",
+              isBackEmpty
+                  ? "it is back without its data, so run 'trivet cluster add " + name + "'"
+                  : "start " + name + ", or " + otherwise));
     }
     if (member.getSnapshotShortfallBytes() > 0) {
       return Optional.of(

@@ -102,9 +102,7 @@ public final class StorageAccess {
   }
 
   public void requireNewBucket() {
-    require(
-        hasRight(StorageRoles.BUCKET_CREATOR),
-        "create buckets" + remedy(StorageRoles.BUCKET_CREATOR));
+    require(mayCreateBuckets(), "create buckets" + remedy(StorageRoles.BUCKET_CREATOR));
   }
 
   /**
@@ -120,7 +118,11 @@ public final class StorageAccess {
         "raise the quota of volume " + volume.getName() + remedy(StorageRoles.VOLUME_CREATOR));
   }
 
-  private boolean mayCreateVolumes() {
+  public boolean mayCreateBuckets() {
+    return hasRight(StorageRoles.BUCKET_CREATOR);
+  }
+
+  public boolean mayCreateVolumes() {
     return hasRight(StorageRoles.VOLUME_CREATOR)
         || rules.hasRole(caller.getUser(), DriverRole.NAME);
   }

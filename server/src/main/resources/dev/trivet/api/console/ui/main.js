@@ -3,7 +3,7 @@ import { DialogHost } from "./components/dialog.js";
 import { Shell } from "./components/shell.js";
 import { Empty, Failure, Loading } from "./components/states.js";
 import { Toasts } from "./components/toasts.js";
-import { cluster, pollCluster } from "./lib/cluster.js";
+import { cluster, isLeaving, pollCluster } from "./lib/cluster.js";
 import { route } from "./lib/router.js";
 import { useStore } from "./lib/store.js";
 import { AccessKeysPage } from "./pages/access-keys.js";
@@ -19,6 +19,7 @@ import { ObjectPage } from "./pages/object.js";
 import { OverviewPage } from "./pages/overview.js";
 import { RolesPage } from "./pages/roles.js";
 import { ServicesPage } from "./pages/services.js";
+import { confirmLogOut } from "./pages/uploads.js";
 import { UsersPage } from "./pages/users.js";
 import { VolumePage } from "./pages/volume.js";
 import { VolumesPage } from "./pages/volumes.js";
@@ -51,21 +52,20 @@ function NotFoundPage() {
 function App() {
   const { overview, error } = useStore(cluster);
   const { page, params } = useStore(route);
-  if (!overview) {
+  if (useStore(isLeaving) || !overview) {
     return h("main", { class: "centered" }, error ? h(Failure, { error }) : h(Loading));
-  }
-  if (!overview.status) {
-    return h(LoginPage, { verdict: overview.verdict });
   }
   const [Page, section] = PAGES.get(page) ?? [NotFoundPage];
   return [
-    h(
-      Shell,
-      { key: overview.user, section, overview, error },
-      h(Page, { params, overview, error }),
-    ),
-    h(DialogHost),
-    h(Toasts),
+    overview.status
+      ? h(
+          Shell,
+          { key: overview.user, section, overview, error, onLogOut: confirmLogOut },
+          h(Page, { params, overview, error }),
+        )
+      : h(LoginPage, { verdict: overview.verdict }),
+    h(DialogHost, { key: "dialog", isHidden: !overview.status }),
+    overview.status && h(Toasts),
   ];
 }
 

@@ -11,6 +11,7 @@ import { Icon } from "./icon.js";
 
 const TYPING_PAUSE_MILLIS = 200;
 const SHORT_NAME_CHARS = 16;
+const TINY_NAME_CHARS = 8;
 
 /**
  * A button, or a link that looks like one if it has an href. Other props go to the element.
@@ -40,7 +41,9 @@ export function IconButton({ label, icon, ...rest }) {
  */
 export function Name({ text }) {
   const shown = visible(text);
-  return h("bdi", { class: shown.length <= SHORT_NAME_CHARS ? "name short" : "name" }, shown);
+  const length =
+    shown.length <= TINY_NAME_CHARS ? "tiny" : shown.length <= SHORT_NAME_CHARS ? "short" : "";
+  return h("bdi", { class: `name ${length}` }, shown);
 }
 
 /**

@@ -72,6 +72,9 @@ export class Batch {
 
   /** Returns the notice of a complete success. Any other result is shown in a dialog. */
   finish() {
+    if (this.#failed === 0 && this.#done === 0) {
+      throw new Error(`${this.#verb} nothing: there was no ${this.#noun} left for that.`);
+    }
     if (this.#failed === 0 && !this.#isIncomplete) {
       return `${this.#summary()}.`;
     }

@@ -18,7 +18,7 @@ export function Capacity({ capacity, space, isSpread }) {
   const parts = [
     part("Volumes", "volume"),
     part("Buckets", "bucket"),
-    part("Snapshots", "snapshot"),
+    part("Snapshots, estimated", "snapshot"),
     part("Trash", "volume", "trash"),
     Number(space.totalBytes) > 0 && {
       title: "Available",

@@ -2,7 +2,7 @@
 import { h } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { visible } from "../lib/bytes.js";
-import { cluster } from "../lib/cluster.js";
+import { isLoggedIn } from "../lib/cluster.js";
 import { refresh } from "../lib/load.js";
 import { route } from "../lib/router.js";
 import { Store, useStore } from "../lib/store.js";
@@ -20,17 +20,23 @@ export function closeDialog() {
 }
 
 route.subscribe(closeDialog);
-cluster.subscribe(() => cluster.value.overview?.status || closeDialog());
 
-export function DialogHost() {
+export const isDialogOpen = () => current.value !== null;
+
+/** @param {{isHidden: boolean}} props a hidden dialog keeps its text until its user is back */
+export function DialogHost({ isHidden }) {
   const dialog = useStore(current);
-  return dialog && h(Dialog, { key: dialog.id, ...dialog });
+  return dialog && h(Dialog, { key: dialog.id, isHidden, ...dialog });
 }
 
-function Dialog({ id, title, content }) {
+function Dialog({ id, title, content, isHidden }) {
   const element = useRef();
-  useLayoutEffect(() => element.current.showModal(), []);
-  const onClose = () => current.value?.id === id && current.set(null);
+  useLayoutEffect(
+    () => (isHidden ? element.current.close() : element.current.showModal()),
+    [isHidden],
+  );
+  const onClose = ({ target }) =>
+    isLoggedIn() && !target.open && current.value?.id === id && current.set(null);
   return h(
     "dialog",
     { ref: element, onClose, "aria-labelledby": "dialog-title" },
@@ -70,6 +76,7 @@ export function showResult(title, ...content) {
  * @property {string} title
  * @property {string} action the label of the submit button
  * @property {string} [text]
+ * @property {string[]} [items] exactly what the action applies to
  * @property {(import("./field.js").FieldProps | import("./field.js").GroupProps | false)[]} [fields]
  * @property {string} [confirmName] makes the action destructive: the user must type this name
  * @property {(values: Record<string, string>) => string | undefined} [warn] returns a warning about
@@ -87,7 +94,7 @@ export function showForm(spec) {
 }
 
 /** @param {FormSpec} props */
-function Form({ text, fields = [], action, confirmName, warn, submit }) {
+function Form({ title, text, items, fields = [], action, confirmName, warn, submit }) {
   const [warning, setWarning] = useState();
   const [progress, showProgress] = useState();
   const [typed, setTyped] = useState("");
@@ -100,7 +107,16 @@ function Form({ text, fields = [], action, confirmName, warn, submit }) {
     }
     const dialog = current.value;
     const isCancelled = () => current.value !== dialog;
-    const notice = await submit(values, { isCancelled, showProgress }).finally(refresh);
+    const notice = await submit(values, { isCancelled, showProgress })
+      .catch((error) => {
+        const doubt = error.code === "OFFLINE" ? " The change may still have been applied." : "";
+        if (isCancelled()) {
+          toast(`${title.replace(/\?$/, "")}: ${error.message}${doubt}`, "critical");
+        }
+        setWarning(undefined);
+        throw new Error(error.message + doubt);
+      })
+      .finally(refresh);
     if (!isCancelled()) {
       closeDialog();
     }
@@ -112,6 +128,12 @@ function Form({ text, fields = [], action, confirmName, warn, submit }) {
     "form",
     { class: "stack", onSubmit, onInput: () => setWarning(undefined), "aria-busy": isBusy },
     text && h("p", { class: "muted" }, visible(text)),
+    items &&
+      h(
+        "ul",
+        { class: "items", tabIndex: 0 },
+        items.map((item) => h("li", null, visible(item))),
+      ),
     fields.filter(Boolean).map((field) => h(field.legend ? FieldGroup : Field, field)),
     expected !== undefined &&
       h(Field, {
@@ -125,7 +147,8 @@ function Form({ text, fields = [], action, confirmName, warn, submit }) {
     h(
       "footer",
       null,
-      h(Button, { label: "Cancel", onClick: closeDialog }),
+      // A request that has been sent cannot be taken back.
+      h(Button, { label: isBusy ? (progress ? "Stop" : "Close") : "Cancel", onClick: closeDialog }),
       h(Button, {
         label: warning ? `${action} anyway` : action,
         type: "submit",

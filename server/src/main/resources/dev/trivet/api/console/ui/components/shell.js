@@ -1,12 +1,11 @@
 // The frame around every page: navigation, the cluster's health and the user.
 import { h } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { isStandby, logOut } from "../lib/cluster.js";
+import { isStandby } from "../lib/cluster.js";
 import { href, route } from "../lib/router.js";
 import { toggleTheme } from "../lib/theme.js";
 import { IconButton, Name, Time } from "./basics.js";
 import { Icon } from "./icon.js";
-import { toastError } from "./toasts.js";
 import { Offline, Verdict } from "./verdict.js";
 
 const SECTIONS = [
@@ -34,9 +33,10 @@ export function Brand() {
  * @param {string} [props.section] the page of the current navigation entry
  * @param {import("../lib/api.js").Message} props.overview
  * @param {Error} [props.error] of the latest poll
+ * @param {() => void} props.onLogOut
  * @param {import("preact").ComponentChildren} props.children
  */
-export function Shell({ section, overview, error, children }) {
+export function Shell({ section, overview, error, onLogOut, children }) {
   const main = useRef();
   useEffect(() => {
     // As after loading a page, the keyboard and screen readers continue with the new content.
@@ -71,7 +71,7 @@ export function Shell({ section, overview, error, children }) {
         { class: `health ${level.toLowerCase()}`, href: href("") },
         error ? "Not connected" : HEALTH[level],
       ),
-      h(Account, overview),
+      h(Account, { user: overview.user, onLogOut }),
     ),
     h(
       "main",
@@ -102,18 +102,13 @@ export function Shell({ section, overview, error, children }) {
   );
 }
 
-/** @param {{user: string}} props */
-function Account({ user }) {
+/** @param {{user: string, onLogOut: () => void}} props */
+function Account({ user, onLogOut }) {
   return h(
     "div",
     { class: "account" },
     h("span", { class: "muted" }, user ? h(Name, { text: user }) : "Authentication is off"),
     h(IconButton, { label: "Switch between light and dark", icon: "theme", onClick: toggleTheme }),
-    user &&
-      h(IconButton, {
-        label: "Log out",
-        icon: "logout",
-        onClick: () => logOut().catch(toastError),
-      }),
+    user && h(IconButton, { label: "Log out", icon: "logout", onClick: onLogOut }),
   );
 }

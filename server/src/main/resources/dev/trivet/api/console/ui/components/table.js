@@ -56,6 +56,7 @@ export function useSort(columns) {
  * @typedef {object} Selectable
  * @property {(row: T) => string} nameOf
  * @property {(row: T) => string} [idOf] needed if names are not unique or rows can be replaced
+ * @property {(row: T) => boolean} [allows] whether a row can be selected
  * @property {(selected: T[]) => import("preact").ComponentChildren} actions
  * @property {unknown[]} [scope] a change clears the selection
  */
@@ -99,9 +100,10 @@ function useSelection(rows = [], { nameOf, idOf = nameOf, scope = [] } = {}) {
  * @param {Selectable<T>} [props.selectable]
  */
 export function Table({ rows, columns, empty, sort, selectable }) {
-  const { selected, checkbox } = useSelection(rows.data, selectable);
+  const allowed = rows.data?.filter((row) => selectable && (selectable.allows?.(row) ?? true));
+  const { selected, checkbox } = useSelection(allowed, selectable);
   const withCheckbox = (index, content, label, covered) =>
-    selectable && index === 0
+    covered.length > 0 && index === 0
       ? h("div", { class: "selectable" }, checkbox(label(), covered), h("div", null, content))
       : content;
   function heading({ title, kind, sortBy }, index) {
@@ -125,7 +127,7 @@ export function Table({ rows, columns, empty, sort, selectable }) {
     return h(
       "th",
       { class: kind, scope: "col", "aria-sort": isSorted ? direction : undefined },
-      withCheckbox(index, content, () => "Select all rows of this page", rows.data),
+      withCheckbox(index, content, () => "Select all rows of this page", allowed),
     );
   }
   const line = (row) =>
@@ -136,7 +138,12 @@ export function Table({ rows, columns, empty, sort, selectable }) {
         h(
           "td",
           { class: kind },
-          withCheckbox(index, cell(row), () => `Select ${selectable.nameOf(row)}`, [row]),
+          withCheckbox(
+            index,
+            cell(row),
+            () => `Select ${selectable.nameOf(row)}`,
+            allowed.filter((each) => each === row),
+          ),
         ),
       ),
     );

@@ -14,6 +14,7 @@ const TIMEOUT_MILLIS = 30_000;
 const MESSAGES = new Map([
   ["AUTH_FAILED", "The user name or password is wrong."],
   ["INVALID_AUTH_TOKEN", "Your session has expired."],
+  ["INVALID_AUTH_MANAGEMENT", "While authentication is on, root and its role cannot be removed."],
   ["NO_LEADER", "The cluster has no leader, so it cannot serve this request."],
   ["OUTCOME_UNKNOWN", "The request timed out. A change may still have been applied."],
   [
@@ -40,6 +41,11 @@ const REWORDINGS = [
     /uses (\d+) bytes of its quota of (\d+), and (\d+) more do not fit$/,
     (_, used, quota, more) =>
       `uses ${size(used)} of its quota of ${size(quota)}, so ${size(more)} more do not fit.`,
+  ],
+  [
+    /uses (\d+) bytes, more than a quota of (\d+): delete files first$/,
+    (_, used, quota) =>
+      `uses ${size(used)}, which is more than ${size(quota)}. Delete files first.`,
   ],
 ];
 
@@ -142,8 +148,24 @@ export async function* stream(method, request, signal) {
 }
 
 /**
+ * Lets the browser save a link's content. It asks for the start first, because the browser would
+ * not tell the page of an error.
+ * @param {string} link
+ */
+export async function download(link) {
+  const response = await fetch(link, { signal: AbortSignal.timeout(TIMEOUT_MILLIS) }).catch(() =>
+    Promise.reject(offline()),
+  );
+  if (!response.ok) {
+    parse(await response.text());
+  }
+  await response.body.cancel();
+  Object.assign(document.createElement("a"), { href: link, download: "" }).click();
+}
+
+/**
  * Stores a file as an object. Uses XMLHttpRequest because fetch does not report upload progress.
- * @param {{bucket: string, key: string}} target
+ * @param {{bucket: string, key: string, replace?: "yes"}} target
  * @param {File} file
  * @param {(fraction: number) => void} onProgress
  * @param {AbortSignal} signal

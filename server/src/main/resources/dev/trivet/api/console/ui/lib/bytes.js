@@ -89,3 +89,14 @@ export function prefixOf({ key, rangeEnd }) {
   const text = decode(key);
   return text && prefixRange(text).rangeEnd === rangeEnd ? text : null;
 }
+
+/**
+ * Whether a range of etcd's API includes a key.
+ * @param {{key: string, rangeEnd: string}} range
+ * @param {string} key
+ */
+export function covers({ key: start, rangeEnd }, key) {
+  return rangeEnd
+    ? atob(key) >= atob(start) && (rangeEnd === "AA==" || atob(key) < atob(rangeEnd))
+    : key === start;
+}

@@ -4,6 +4,8 @@ import { Store, useStore } from "./store.js";
 
 export const PAGE_SIZE = 50;
 
+const POLL_MILLIS = 5_000;
+
 const generation = new Store(0);
 
 /** Reloads everything that is shown. Call it after a change. */
@@ -22,10 +24,10 @@ export function refresh() {
  * @template T
  * @param {() => Promise<T>} load
  * @param {unknown[]} inputs
- * @param {number} [everyMillis] also reloads this often, while the tab is visible
+ * @param {number} [everyMillis] also reloads this often, while the tab is visible; 0 for never
  * @returns {Loaded<T>}
  */
-export function useLoad(load, inputs, everyMillis) {
+export function useLoad(load, inputs, everyMillis = POLL_MILLIS) {
   const identity = useMemo(() => ({}), inputs);
   const [result, setResult] = useState({});
   useEffect(() => {
@@ -71,8 +73,11 @@ export function usePages(loadPage, inputs) {
   const cursors = position.identity === identity ? position.cursors : [];
   const { data, error } = useLoad(() => loadPage(cursors.at(-1)), [identity, cursors.at(-1)]);
   const moveTo = (others) => () => setPosition({ identity, cursors: others });
+  // The last rows of a list may have been deleted.
+  const isBeyondEnd = cursors.length > 0 && data?.rows?.length === 0 && !data.next;
+  useEffect(() => void (isBeyondEnd && moveTo(cursors.slice(0, -1))()), [isBeyondEnd, data]);
   return {
-    data: data?.rows,
+    data: isBeyondEnd ? undefined : data?.rows,
     error,
     number: cursors.length + 1,
     previous: cursors.length > 0 ? moveTo(cursors.slice(0, -1)) : undefined,

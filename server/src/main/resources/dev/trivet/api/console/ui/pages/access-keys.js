@@ -48,6 +48,7 @@ const columnsFor = ({ isAuthEnabled, isAdmin, status: current }) => [
       isUnconfirmed,
       expiresMillis,
       status: state,
+      ...scope
     }) => [
       h("span", { class: "mono" }, accessKeyId),
       isImported && h(Badge, null, "Imported"),
@@ -57,6 +58,7 @@ const columnsFor = ({ isAuthEnabled, isAdmin, status: current }) => [
         h(Badge, { tone: "critical" }, "Expired"),
       state === "WRONG_SECRET" && h(Badge, { tone: "critical" }, "Does not work on this node"),
       h("div", { class: "muted" }, h(Name, { text: description })),
+      h("div", { class: "muted phone-only" }, h(Name, { text: scopeOf(scope) })),
     ],
   },
   { title: "User", cell: ({ user }) => h(Name, { text: user }) },

@@ -7,6 +7,7 @@ import { useLoad, useLocalPages } from "../lib/load.js";
 import { replaceParams } from "../lib/router.js";
 
 const POLL_MILLIS = 10_000;
+const MAX_SHOWN_CHARS = 160;
 
 /** The calls whose own names do not say what they did. */
 const ACTIONS = {
@@ -46,13 +47,21 @@ function describe(action) {
   );
 }
 
+/** @param {string} text */
+const shorten = (text) =>
+  text.length > MAX_SHOWN_CHARS ? `${text.slice(0, MAX_SHOWN_CHARS)}…` : text;
+
 const COLUMNS = [
   {
     title: "Action",
     cell: ({ audit: { action, result, details } }) => [
       h("span", null, describe(action)),
       result !== "OK" && h(Badge, { tone: "critical" }, result),
-      h("div", { class: "muted mono" }, h(Name, { text: `${action} ${details}`.trim() })),
+      h(
+        "div",
+        { class: "muted mono", title: details },
+        h(Name, { text: shorten(`${action} ${details}`.trim()) }),
+      ),
     ],
   },
   {

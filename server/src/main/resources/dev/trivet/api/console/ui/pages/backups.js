@@ -119,7 +119,7 @@ export function BackupSchedule({ schedule, verification }) {
     Card,
     {
       title: "Schedule and verification",
-      tools: !schedule && h(Muted, null, "Set by trivet swarm backup"),
+      tools: !schedule && h(Muted, null, "To set a schedule, run trivet swarm backup"),
     },
     verification?.error &&
       h(

@@ -10,6 +10,7 @@ import {
   Search,
   Time,
 } from "../components/basics.js";
+import { downloads } from "../components/download.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table, useSort } from "../components/table.js";
 import { call } from "../lib/api.js";
@@ -17,7 +18,7 @@ import { count, plural, size } from "../lib/format.js";
 import { PAGE_SIZE, useLoad, useLocalPages, usePages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
 import { BucketBadges, storedBytes, trailTo, useBucket } from "./bucket-parts.js";
-import { createFolder, deleteEntries, downloadLink } from "./object-actions.js";
+import { createFolder, deleteEntries, downloadLink, restoreEntries } from "./object-actions.js";
 import { shareObject } from "./share.js";
 import { UploadButton, Uploads } from "./uploads.js";
 
@@ -26,20 +27,20 @@ import { UploadButton, Uploads } from "./uploads.js";
 
 /** The server lists only by name. For any other order, the browser sorts this many rows. */
 const MAX_SORTED_ROWS = 5_000;
+const SORTED_POLL_MILLIS = 30_000;
 const MAX_CALLS_PER_LISTING = 20;
 
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function BucketPage({ params, overview }) {
   const { name: bucket = "", folder = "", filter = "", deleted } = params;
   const { bucket: record, mayWrite } = useBucket(bucket).data ?? {};
+  const mayRestore = ({ isFolder, isDeleted }) => Boolean(deleted) && (isFolder || isDeleted);
   const actions = (row) => [
     !row.isFolder &&
       !row.isDeleted && [
         h(IconButton, {
           label: `Download ${row.name}`,
-          icon: "download",
-          href: downloadLink(bucket, row.key),
-          download: "",
+          ...downloads(row.name, () => downloadLink(bucket, row.key)),
         }),
         h(IconButton, {
           label: `Share ${row.name}`,
@@ -48,10 +49,17 @@ export function BucketPage({ params, overview }) {
         }),
       ],
     mayWrite &&
+      mayRestore(row) &&
+      h(IconButton, {
+        label: `Restore ${row.name}`,
+        icon: "undo",
+        onClick: () => restoreEntries(bucket, [row]),
+      }),
+    mayWrite &&
       h(IconButton, {
         label: `Delete ${row.name}`,
         icon: "trash",
-        onClick: () => deleteEntries(record, [row]),
+        onClick: () => deleteEntries(bucket, [row]),
       }),
   ];
   const columns = [
@@ -141,13 +149,20 @@ export function BucketPage({ params, overview }) {
         selectable: mayWrite
           ? {
               nameOf: ({ name }) => name,
-              idOf: ({ key }) => `${bucket}/${key}`,
-              actions: (selected) =>
+              idOf: ({ key, manifest }) => `${bucket}/${manifest?.version}/${key}`,
+              actions: (selected) => [
+                selected.some(mayRestore) &&
+                  h(Button, {
+                    label: "Restore selected",
+                    icon: "undo",
+                    onClick: () => restoreEntries(bucket, selected.filter(mayRestore)),
+                  }),
                 h(Button, {
                   label: "Delete selected",
                   icon: "trash",
-                  onClick: () => deleteEntries(record, selected),
+                  onClick: () => deleteEntries(bucket, selected),
                 }),
+              ],
             }
           : undefined,
         empty: filter
@@ -191,6 +206,7 @@ function useEntries(query, sort) {
   const { data, error } = useLoad(
     async () => (isSorted ? listEntries(query, MAX_SORTED_ROWS) : {}),
     inputs,
+    SORTED_POLL_MILLIS,
   );
   const sorted = useLocalPages(sort.apply({ data: data?.rows, error }), { scope: inputs });
   return {
@@ -225,10 +241,10 @@ async function listEntries({ bucket, folder, filter, withDeleted }, limit, after
     objects.push(
       ...page.objects
         .filter((each) => (withDeleted ? each.isLatest : !isOwnMarker(each)))
-        .map(({ key, manifest: { sizeBytes, modifiedMillis, isDeleteMarker } }) => ({
+        .map(({ key, manifest: { sizeBytes, modifiedMillis, version, isDeleteMarker } }) => ({
           key,
           name: nameOf(key),
-          manifest: { sizeBytes, modifiedMillis },
+          manifest: { sizeBytes, modifiedMillis, version },
           isDeleted: isDeleteMarker,
         })),
     );

@@ -51,18 +51,24 @@ const COLUMNS = [
     sortBy: ({ createdMillis }) => Number(createdMillis),
     cell: (bucket) => h(Time, { millis: bucket.createdMillis }),
   },
-  actionsColumn(({ name }) => [
+  actionsColumn(({ name, isReadOnly }) => [
     h(IconButton, {
       label: `Settings of ${name}`,
       icon: "settings",
       href: href("bucket-settings", { name }),
     }),
-    h(IconButton, { label: `Delete ${name}`, icon: "trash", onClick: () => deleteBuckets([name]) }),
+    !isReadOnly &&
+      h(IconButton, {
+        label: `Delete ${name}`,
+        icon: "trash",
+        onClick: () => deleteBuckets([name]),
+      }),
   ]),
 ];
 
 const SELECTABLE = {
   nameOf,
+  allows: ({ isReadOnly }) => !isReadOnly,
   actions: (selected) =>
     h(Button, {
       label: "Delete selected",
@@ -71,15 +77,17 @@ const SELECTABLE = {
     }),
 };
 
-/** @param {{params: import("../lib/router.js").Params}} props */
-export function BucketsPage({ params: { filter } }) {
+/** @param {{params: import("../lib/router.js").Params, overview: import("../lib/api.js").Message}} props */
+export function BucketsPage({ params: { filter }, overview }) {
   const sort = useSort(COLUMNS);
   return [
     h(
       PageHeader,
       { title: "Buckets", note: "Objects, for S3 clients and the blob commands." },
-      h(Button, { label: "Import buckets", icon: "download", onClick: importBuckets }),
-      h(Button, { label: "Create bucket", icon: "plus", kind: "primary", onClick: createBucket }),
+      overview.mayCreateBuckets && [
+        h(Button, { label: "Import buckets", icon: "download", onClick: importBuckets }),
+        h(Button, { label: "Create bucket", icon: "plus", kind: "primary", onClick: createBucket }),
+      ],
     ),
     h(
       Card,
@@ -137,7 +145,8 @@ function deleteBuckets(names) {
   const subject = nameOrCount(names, "bucket");
   showForm({
     title: `Delete ${subject}?`,
-    text: "Only an empty bucket can be deleted.",
+    text: "Only an empty bucket can be deleted. Its own access keys are deleted with it.",
+    items: names.length > 1 ? names : undefined,
     confirmName: subject,
     action: "Delete",
     submit: submitEach({ items: names, verb: "Deleted", noun: "bucket" }, (bucket) =>

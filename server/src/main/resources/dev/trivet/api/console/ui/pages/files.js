@@ -12,13 +12,14 @@ import {
   Time,
 } from "../components/basics.js";
 import { showResult } from "../components/dialog.js";
+import { downloads } from "../components/download.js";
 import { Command } from "../components/field.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
-import { display, encode } from "../lib/bytes.js";
+import { decode, display, encode } from "../lib/bytes.js";
 import { size } from "../lib/format.js";
-import { PAGE_SIZE, usePages } from "../lib/load.js";
+import { PAGE_SIZE, useLoad, usePages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
 import { shellLine } from "../lib/shell-words.js";
 
@@ -52,13 +53,14 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
     }
   }
   const isRegular = ({ mode }) => (mode & TYPE_MASK) === REGULAR;
-  const download = (name, inode) =>
-    h(IconButton, {
-      label: `Download ${name}`,
-      icon: "download",
-      href: `download/file?${new URLSearchParams({ volume, inode, name })}`,
-      download: "",
-    });
+  const [live, snapshot] = volume.split("@");
+  const record = useLoad(() => call("Volumes/GetVolume", { name: live }), [live]).data?.volume;
+  const mayWrite = record && !record.isReadOnly;
+  // An editor replaces a file under its name, so the inode in the list may be gone.
+  async function linkOf(name) {
+    const inode = await lookUp(volume, [...names, name]);
+    return `download/file?${new URLSearchParams({ volume, inode, name: display(name) })}`;
+  }
   const columns = [
     { title: "Name", cell: entry },
     {
@@ -81,11 +83,21 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
       kind: "optional",
       cell: ({ attributes }) => h(Time, { millis: attributes.modifyTimeNanos / 1e6 }),
     },
-    actionsColumn(
-      ({ name, attributes }) => isRegular(attributes) && download(display(name), attributes.inode),
-    ),
+    actionsColumn(({ name, attributes }) => [
+      isRegular(attributes) &&
+        h(IconButton, {
+          label: `Download ${display(name)}`,
+          ...downloads(display(name), () => linkOf(name)),
+        }),
+      snapshot &&
+        mayWrite &&
+        h(IconButton, {
+          label: `Put ${display(name)} back`,
+          icon: "undo",
+          onClick: () => showCopyBack(volume, names, name),
+        }),
+    ]),
   ];
-  const [live, snapshot] = volume.split("@");
   const trail = [
     ["Volumes", href("volumes")],
     [live, href("volume", { name: live })],
@@ -97,6 +109,7 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
       PageHeader,
       { title: trail.at(-1)[0], trail: trail.slice(0, -1) },
       !snapshot &&
+        mayWrite &&
         h(Button, {
           label: "Change files…",
           icon: "upload",
@@ -121,14 +134,48 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
   ];
 }
 
+/** The commands read the escapes of bytes that are not UTF-8. */
+const typed = (name) => decode(name) ?? display(name);
+
+/** @param {string[]} names */
+const directoryOf = (names) => `/${names.map((name) => `${typed(name)}/`).join("")}`;
+
+const command = (label, ...words) =>
+  h(Command, { label, text: shellLine(["trivet", "volume", "files", ...words]) });
+
+/**
+ * @param {string} source VOLUME@SNAPSHOT
+ * @param {string[]} names the directory's path
+ * @param {string} name of a file or directory in it
+ */
+function showCopyBack(source, names, name) {
+  const directory = directoryOf(names);
+  const from = `${source}:${directory}${typed(name)}`;
+  showResult(`Put ${display(name)} back`, [
+    h("p", { class: "muted" }, "Use the command line. It replaces files of the same name."),
+    command(
+      "If the volume is shared or not mounted",
+      "cp",
+      "-r",
+      from,
+      `${source.split("@")[0]}:${directory}`,
+    ),
+    command(
+      "Otherwise, on the server that has it mounted",
+      "cp",
+      "-r",
+      from,
+      `MOUNTPOINT${directory}`,
+    ),
+  ]);
+}
+
 /**
  * @param {string} volume
  * @param {string[]} names the directory's path
  */
 function showFileCommands(volume, names) {
-  const directory = `${volume}:/${names.map((name) => `${display(name)}/`).join("")}`;
-  const command = (label, ...words) =>
-    h(Command, { label, text: shellLine(["trivet", "volume", "files", ...words]) });
+  const directory = `${volume}:${directoryOf(names)}`;
   showResult("Change files", [
     h("p", { class: "muted" }, "Use the command line. The volume must be shared, or not mounted."),
     command("Upload to this directory", "cp", "-r", "FILE", directory),
@@ -143,10 +190,7 @@ function showFileCommands(volume, names) {
  * @param {string} [after] the last name of the previous page
  */
 async function listDirectory(volume, names, filter, after) {
-  let inode = ROOT_INODE;
-  for (const name of names) {
-    ({ inode } = (await call("Volumes/Lookup", { volume, parent: inode, name })).attributes);
-  }
+  const inode = await lookUp(volume, names);
   const prefix = atob(encode(filter));
   const afterName = after ?? btoa(lastNameBefore(prefix));
   const { entries, more } = await call("Volumes/ReadDirectory", {
@@ -157,6 +201,19 @@ async function listDirectory(volume, names, filter, after) {
   });
   const rows = entries.filter(({ name }) => atob(name).startsWith(prefix));
   return { rows, next: more && rows.length === entries.length && rows.at(-1).name };
+}
+
+/**
+ * The inode at a path.
+ * @param {string} volume
+ * @param {string[]} names
+ */
+async function lookUp(volume, names) {
+  let inode = ROOT_INODE;
+  for (const name of names) {
+    ({ inode } = (await call("Volumes/Lookup", { volume, parent: inode, name })).attributes);
+  }
+  return inode;
 }
 
 /** @param {string} prefix one character for each byte */

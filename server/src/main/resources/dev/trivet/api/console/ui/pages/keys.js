@@ -2,12 +2,13 @@
 import { h } from "preact";
 import { useState } from "preact/hooks";
 import { Badge, Button, Card, IconButton, Name, PageHeader, Search } from "../components/basics.js";
-import { showForm } from "../components/dialog.js";
+import { showForm, showResult } from "../components/dialog.js";
+import { Command } from "../components/field.js";
 import { Empty, NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { toastError } from "../components/toasts.js";
 import { call } from "../lib/api.js";
-import { decode, display, encode, prefixOf, prefixRange, successor } from "../lib/bytes.js";
+import { covers, decode, display, encode, prefixOf, prefixRange, successor } from "../lib/bytes.js";
 import { count } from "../lib/format.js";
 import { PAGE_SIZE, useLoad, usePages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
@@ -17,14 +18,20 @@ import { Changes } from "./watch.js";
 
 /** A text field would not return these characters unchanged. */
 const NOT_EDITABLE = /[^\P{Cc}\n\t]/u;
+const MAX_QUOTED_CHARS = 1_000;
 
-const COLUMNS = [
+/** @param {(key: string) => boolean} mayWrite */
+const columnsFor = (mayWrite) => [
   {
     title: "Key",
     cell: ({ key, lease }) => [
       h(
         "button",
-        { class: "link mono", type: "button", onClick: () => editKey(key).catch(toastError) },
+        {
+          class: "link mono",
+          type: "button",
+          onClick: () => openKey(key, mayWrite(key)).catch(toastError),
+        },
         h(Name, { text: display(key) }),
       ),
       lease !== "0" && h(Badge, null, "Lease"),
@@ -32,12 +39,14 @@ const COLUMNS = [
   },
   { title: "Version", kind: "number optional", cell: (row) => count(row.version) },
   { title: "Modified at revision", kind: "number optional", cell: (row) => count(row.modRevision) },
-  actionsColumn((row) =>
-    h(IconButton, {
-      label: `Delete ${display(row.key)}`,
-      icon: "trash",
-      onClick: () => deleteKey(row),
-    }),
+  actionsColumn(
+    (row) =>
+      mayWrite(row.key) &&
+      h(IconButton, {
+        label: `Delete ${display(row.key)}`,
+        icon: "trash",
+        onClick: () => deleteKey(row),
+      }),
   ),
 ];
 
@@ -45,6 +54,12 @@ const COLUMNS = [
 export function KeysPage({ params: { prefix = "" }, overview }) {
   const [isWatching, setWatching] = useState(false);
   const rows = usePages((start) => listKeys(prefix, start), [prefix]);
+  const { data: permissions = [] } = useLoad(
+    async () => (overview.isAdmin ? [] : permissionsOf(overview.user)),
+    [overview.isAdmin],
+  );
+  const writable = permissions.filter(({ permType }) => permType !== "READ");
+  const mayWrite = (key) => overview.isAdmin || writable.some((range) => covers(range, key));
   return [
     h(
       PageHeader,
@@ -55,12 +70,13 @@ export function KeysPage({ params: { prefix = "" }, overview }) {
         "aria-pressed": isWatching,
         onClick: () => setWatching(!isWatching),
       }),
-      h(Button, {
-        label: "Create key",
-        icon: "plus",
-        kind: "primary",
-        onClick: () => createKey(prefix),
-      }),
+      (overview.isAdmin || writable.length > 0) &&
+        h(Button, {
+          label: "Create key",
+          icon: "plus",
+          kind: "primary",
+          onClick: () => createKey(prefix),
+        }),
     ),
     h(
       "div",
@@ -75,10 +91,10 @@ export function KeysPage({ params: { prefix = "" }, overview }) {
           }),
         },
         rows.error?.code === "PERMISSION_DENIED"
-          ? h(ReadablePrefixes, { user: overview.user })
+          ? h(ReadablePrefixes, { permissions })
           : h(Table, {
               rows,
-              columns: COLUMNS,
+              columns: columnsFor(mayWrite),
               empty: prefix ? NO_MATCH : { icon: "list", title: "No keys" },
             }),
       ),
@@ -87,19 +103,22 @@ export function KeysPage({ params: { prefix = "" }, overview }) {
   ];
 }
 
+/** @param {string} user */
+async function permissionsOf(user) {
+  const { roles } = await call("Auth/UserGet", { name: user });
+  const records = await Promise.all(roles.map((role) => call("StorageAccess/GetRole", { role })));
+  return records.flatMap((role) => role.keyPermissions);
+}
+
 /**
  * Shown when the user may not read the whole range.
- * @param {{user: string}} props
+ * @param {{permissions: Message[]}} props
  */
-function ReadablePrefixes({ user }) {
-  const { data: prefixes = [] } = useLoad(async () => {
-    const { roles } = await call("Auth/UserGet", { name: user });
-    const records = await Promise.all(roles.map((role) => call("StorageAccess/GetRole", { role })));
-    const readable = records
-      .flatMap((role) => role.keyPermissions)
-      .filter((p) => p.permType !== "WRITE");
-    return [...new Set(readable.map(prefixOf).filter(Boolean))];
-  }, [user]);
+function ReadablePrefixes({ permissions }) {
+  const readable = permissions
+    .filter(({ permType }) => permType !== "WRITE")
+    .map((range) => (range.rangeEnd ? prefixOf(range) : decode(range.key)));
+  const prefixes = [...new Set(readable.filter(Boolean))];
   const link = (prefix) => [
     " ",
     h("a", { class: "mono", href: href("keys", { prefix }) }, h(Name, { text: prefix })),
@@ -120,31 +139,23 @@ function ReadablePrefixes({ user }) {
  */
 async function listKeys(prefix, start) {
   const range = prefixRange(prefix);
-  const { kvs, more } = await call("KV/Range", {
-    ...range,
-    key: start ?? range.key,
-    limit: PAGE_SIZE,
-    keysOnly: true,
-    withoutCount: true,
-  });
+  const read = (request) =>
+    call("KV/Range", { ...request, limit: PAGE_SIZE, keysOnly: true, withoutCount: true });
+  // A user may have the right to just the key of this name.
+  const { kvs, more } = await read({ ...range, key: start ?? range.key }).catch((error) =>
+    error.code === "PERMISSION_DENIED" && prefix ? read({ key: range.key }) : Promise.reject(error),
+  );
   return { rows: kvs, next: more && successor(kvs.at(-1).key) };
 }
 
 /**
- * Applies an operation only if the key is as the user last saw it.
+ * Applies an operation only if the key is as the user last saw it, and returns whether it did.
  * @param {{key: string, modRevision: string}} seen revision 0 stands for an absent key
  * @param {Message} operation
  */
 async function ifUnchanged({ key, modRevision }, operation) {
   const compare = [{ key, target: "MOD", result: "EQUAL", modRevision }];
-  const { succeeded } = await call("KV/Txn", { compare, success: [operation] });
-  if (!succeeded) {
-    throw new Error(
-      modRevision === "0"
-        ? "This key already exists."
-        : "The key has changed since it was loaded. Close this dialog and try again.",
-    );
-  }
+  return (await call("KV/Txn", { compare, success: [operation] })).succeeded;
 }
 
 /** @param {string} prefix */
@@ -158,39 +169,52 @@ function createKey(prefix) {
     action: "Create",
     async submit(values) {
       const key = encode(values.key);
-      await ifUnchanged(
-        { key, modRevision: "0" },
-        { requestPut: { key, value: encode(values.value) } },
-      );
+      const requestPut = { key, value: encode(values.value) };
+      if (!(await ifUnchanged({ key, modRevision: "0" }, { requestPut }))) {
+        throw new Error("This key already exists.");
+      }
       return `Created ${values.key}.`;
     },
   });
 }
 
-/** @param {string} key */
-async function editKey(key) {
-  const [current] = (await call("KV/Range", { key })).kvs;
+/**
+ * @param {string} key
+ * @param {boolean} mayWrite
+ */
+async function openKey(key, mayWrite) {
+  const read = async () => (await call("KV/Range", { key })).kvs[0];
+  let current = await read();
   if (!current) {
     throw new Error("This key no longer exists.");
   }
   const text = decode(current.value);
   const isText = text !== null && !NOT_EDITABLE.test(text);
+  const label = isText ? "Value" : "Value, in base64 because it is not plain text";
+  const shown = isText ? text : current.value;
+  if (!mayWrite) {
+    showResult(display(key), h(Command, { label, text: shown }));
+    return;
+  }
   showForm({
     title: display(key),
     text: `Version ${count(current.version)}, created at revision ${count(current.createRevision)}.`,
-    fields: [
-      {
-        name: "value",
-        label: isText ? "Value" : "Value, in base64 because it is not plain text",
-        type: "textarea",
-        value: isText ? text : current.value,
-      },
-    ],
+    fields: [{ name: "value", label, type: "textarea", value: shown }],
     action: "Save",
     async submit(values) {
       const value = isText ? encode(values.value) : values.value.replace(/\s/g, "");
-      await ifUnchanged(current, { requestPut: { key, value, ignoreLease: true } });
-      return `Saved ${display(key)}.`;
+      const requestPut = { key, value, ignoreLease: current.modRevision !== "0" };
+      if (await ifUnchanged(current, { requestPut })) {
+        return `Saved ${display(key)}.`;
+      }
+      current = (await read()) ?? { key, modRevision: "0" };
+      const now =
+        current.value === undefined
+          ? "It is deleted"
+          : `Its value is now: ${display(current.value).slice(0, MAX_QUOTED_CHARS)}`;
+      throw new Error(
+        `The key has changed since it was loaded. Save again to store your text in any case. ${now}`,
+      );
     },
   });
 }
@@ -203,7 +227,9 @@ function deleteKey(row) {
     confirmName: shown,
     action: "Delete",
     async submit() {
-      await ifUnchanged(row, { requestDeleteRange: { key: row.key } });
+      if (!(await ifUnchanged(row, { requestDeleteRange: { key: row.key } }))) {
+        throw new Error("The key has changed since it was loaded, so it was left alone.");
+      }
       return `Deleted ${shown}.`;
     },
   });

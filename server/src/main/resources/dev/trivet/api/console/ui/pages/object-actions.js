@@ -1,14 +1,24 @@
 // The dialogs that change objects, folders and versions.
 import { Batch, nameOrCount } from "../components/batch.js";
 import { showForm } from "../components/dialog.js";
+import { toastError } from "../components/toasts.js";
 import { ApiError, call, upload } from "../lib/api.js";
 import { navigate } from "../lib/router.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
-/** @typedef {{key: string, versionId?: string}} Deletion */
+/** @typedef {{key: string, versionId?: string, conditions?: Message}} Deletion */
+/** @typedef {{key: string, name: string, manifest?: Message, isFolder?: boolean, isDeleted?: boolean}} Entry */
 
 /** Keeps a request small even if its keys are long and need escapes. */
 const DELETIONS_PER_CALL = 200;
+
+const CONSEQUENCES = {
+  UNVERSIONED: "This cannot be undone.",
+  ENABLED: "The bucket keeps versions, so the objects can be restored.",
+  SUSPENDED: "Versioning is suspended: what was written without it cannot be restored.",
+};
+
+const REPLACED = "It has been replaced or deleted since it was shown, so it was left alone.";
 
 /** @param {Message} manifest */
 export const versionIdOf = ({ isVersioned, version }) =>
@@ -51,24 +61,40 @@ export function createFolder(bucket, parent) {
 }
 
 /**
- * Deletes objects, and folders with all that they contain.
- * @param {Message} bucket its record
- * @param {{key: string, name: string, isFolder?: boolean, isDeleted?: boolean}[]} entries
+ * Shows a form whose promise depends on the bucket's versioning. It reads that now, and again
+ * before it acts.
+ * @param {string} bucket
+ * @param {(versioning: string) => import("../components/dialog.js").FormSpec} specFor
  */
-export function deleteEntries({ name: bucket, versioning }, entries) {
+export function showVersioningForm(bucket, specFor) {
+  const read = async () => (await call("BucketSettings/GetBucket", { bucket })).bucket.versioning;
+  read().then((versioning) => {
+    const spec = specFor(versioning);
+    async function submit(values, task) {
+      if ((await read()) !== versioning) {
+        throw new Error("The bucket's versioning has changed, so nothing was done. Start again.");
+      }
+      return spec.submit(values, task);
+    }
+    showForm({ ...spec, submit });
+  }, toastError);
+}
+
+/**
+ * Deletes objects, and folders with all that they contain.
+ * @param {string} bucket
+ * @param {Entry[]} entries
+ */
+export function deleteEntries(bucket, entries) {
   const subject = nameOrCount(
     entries.map(({ name }) => name),
     "item",
   );
-  const consequence = {
-    UNVERSIONED: "This cannot be undone.",
-    ENABLED: "The bucket keeps versions, so the objects can be restored.",
-    SUSPENDED: "Versioning is suspended: what was written without it cannot be restored.",
-  }[versioning];
   const hasFolder = entries.some(({ isFolder }) => isFolder);
-  showForm({
+  showVersioningForm(bucket, (versioning) => ({
     title: `Delete ${subject}?`,
-    text: `${hasFolder ? "A folder is deleted with everything in it. " : ""}${consequence}`,
+    text: `${hasFolder ? "A folder is deleted with everything in it. " : ""}${CONSEQUENCES[versioning]}`,
+    items: entries.length > 1 ? entries.map(({ name }) => name) : undefined,
     fields: [
       versioning !== "UNVERSIONED" && {
         name: "withVersions",
@@ -88,10 +114,39 @@ export function deleteEntries({ name: bucket, versioning }, entries) {
           if (entry.isFolder || withVersions) {
             await deleteListed(bucket, entry, Boolean(withVersions), batch);
           } else if (!entry.isDeleted) {
-            await call("Blobs/DeleteBlob", { bucket, key: entry.key });
+            const precondition = { versionIs: entry.manifest.version };
+            await call("Blobs/DeleteBlob", { bucket, key: entry.key, precondition }).catch(
+              (error) => {
+                throw error.code === "PRECONDITION_FAILED" ? new Error(REPLACED) : error;
+              },
+            );
             batch.succeed();
           }
         },
+      );
+      return batch.finish();
+    },
+  }));
+}
+
+/**
+ * Brings deleted objects back, also all those below a folder.
+ * @param {string} bucket
+ * @param {Entry[]} entries
+ */
+export function restoreEntries(bucket, entries) {
+  const names = entries.map(({ name }) => name);
+  showForm({
+    title: `Restore ${nameOrCount(names, "item")}?`,
+    text: "Each deleted object comes back with its newest version, whenever it was deleted. Objects that exist stay as they are.",
+    items: names.length > 1 ? names : undefined,
+    action: "Restore",
+    async submit(_, task) {
+      const batch = new Batch("Restored", "object", task);
+      await batch.forEach(
+        entries,
+        ({ name }) => name,
+        (entry) => restoreListed(bucket, entry, batch),
       );
       return batch.finish();
     },
@@ -99,13 +154,67 @@ export function deleteEntries({ name: bucket, versioning }, entries) {
 }
 
 /**
+ * Removes the delete markers above each key's newest version.
+ * @param {string} bucket
+ * @param {Entry} entry
+ * @param {Batch} batch
+ */
+async function restoreListed(bucket, entry, batch) {
+  let markers = [];
+  for await (const objects of pagesOf(bucket, entry, true, batch)) {
+    const restorable = [];
+    for (const { key, manifest, isLatest } of objects) {
+      markers = isLatest ? [] : markers;
+      if (manifest.isDeleteMarker && (isLatest || markers.length > 0)) {
+        markers.push({ key, versionId: versionIdOf(manifest) });
+      } else if (markers.length > 0) {
+        restorable.push(markers);
+        markers = [];
+      }
+    }
+    // The newest marker goes last, and stands for its object in the counts.
+    for (const [, ...older] of restorable.filter((each) => each.length > 1)) {
+      await call("Objects/Delete", { bucket, objects: older });
+    }
+    await deleteAll(
+      bucket,
+      restorable.map(([newest]) => newest),
+      batch,
+    );
+  }
+}
+
+/**
  * Deletes a folder's objects, or all versions of them or of one object, a page at a time.
  * @param {string} bucket
- * @param {{key: string, isFolder?: boolean}} entry
+ * @param {Entry} entry
  * @param {boolean} withVersions
  * @param {Batch} batch
  */
-async function deleteListed(bucket, { key: prefix, isFolder }, withVersions, batch) {
+async function deleteListed(bucket, entry, withVersions, batch) {
+  let isFirst = !entry.isFolder;
+  for await (const objects of pagesOf(bucket, entry, withVersions, batch)) {
+    if (isFirst && objects[0]?.manifest.version !== entry.manifest.version) {
+      throw new Error(REPLACED);
+    }
+    isFirst = false;
+    const deletions = objects.map(({ key, manifest }) => ({
+      key,
+      versionId: withVersions ? versionIdOf(manifest) : "",
+    }));
+    await deleteAll(bucket, deletions, batch);
+  }
+}
+
+/**
+ * The objects or versions of an entry, for as long as the batch goes on.
+ * @param {string} bucket
+ * @param {Entry} entry
+ * @param {boolean} withVersions
+ * @param {Batch} batch
+ * @returns {AsyncGenerator<Message[]>}
+ */
+async function* pagesOf(bucket, { key: prefix, isFolder }, withVersions, batch) {
   const isCovered = (key) => isFolder || key === prefix;
   let page = {};
   do {
@@ -116,10 +225,7 @@ async function deleteListed(bucket, { key: prefix, isFolder }, withVersions, bat
       afterId: page.nextId,
       limit: DELETIONS_PER_CALL,
     });
-    const deletions = page.objects
-      .filter(({ key }) => isCovered(key))
-      .map(({ key, manifest }) => ({ key, versionId: withVersions ? versionIdOf(manifest) : "" }));
-    await deleteAll(bucket, deletions, batch);
+    yield page.objects.filter(({ key }) => isCovered(key));
   } while (page.more && isCovered(page.nextKey) && batch.mayContinue());
 }
 
@@ -149,7 +255,13 @@ async function deleteAll(bucket, objects, batch) {
  * @param {string} shortName of the object
  */
 export function deleteVersions(bucket, versions, shortName) {
-  const objects = versions.map(({ key, manifest }) => ({ key, versionId: versionIdOf(manifest) }));
+  // The id "null" passes to each object that is written while versioning is suspended.
+  const objects = versions.map(({ key, manifest }) => ({
+    key,
+    versionId: versionIdOf(manifest),
+    conditions:
+      manifest.isVersioned || manifest.isDeleteMarker ? undefined : { versionIs: manifest.version },
+  }));
   const hasLatest = versions.some(({ isLatest }) => isLatest);
   showForm({
     title: `Delete ${objects.length === 1 ? "this version" : `${objects.length} versions`} of ${shortName}?`,
@@ -166,25 +278,24 @@ export function deleteVersions(bucket, versions, shortName) {
 
 /**
  * Copies an old version over the current one.
- * @param {Message} bucket its record
+ * @param {string} bucket
  * @param {Message} version as it is listed
  * @param {string} shortName of the object
  */
-export function restoreVersion({ name: bucket, versioning }, { key, manifest }, shortName) {
-  const isSafe = versioning === "ENABLED";
-  showForm({
+export function restoreVersion(bucket, { key, manifest }, shortName) {
+  showVersioningForm(bucket, (versioning) => ({
     title: `Restore this version of ${shortName}?`,
     text: `A copy of it becomes the current version. ${
-      isSafe
+      versioning === "ENABLED"
         ? "All other versions are kept."
         : "Versioning is suspended, so this destroys the version null, if there is one."
     }`,
-    confirmName: isSafe ? undefined : shortName,
+    confirmName: versioning === "ENABLED" ? undefined : shortName,
     action: "Restore",
     async submit() {
       const source = { bucket, key, versionId: versionIdOf(manifest) };
       await call("Objects/Copy", { bucket, key, source });
       return `Restored ${shortName}.`;
     },
-  });
+  }));
 }

@@ -1,6 +1,7 @@
 // One object: its details and versions.
 import { h } from "preact";
 import { Badge, Button, Card, Facts, Muted, Name, PageHeader, Time } from "../components/basics.js";
+import { downloads } from "../components/download.js";
 import { Empty, whenLoaded } from "../components/states.js";
 import { actionsColumn, RowButton, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
@@ -17,7 +18,7 @@ import {
   versionIdOf,
 } from "./object-actions.js";
 import { previewOf } from "./preview.js";
-import { shareObject } from "./share.js";
+import { Links, shareObject } from "./share.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
@@ -55,15 +56,13 @@ export function ObjectPage({ params: { name: bucket = "", key = "", version }, o
             h(Button, {
               label: "Delete",
               icon: "trash",
-              onClick: () => deleteEntries(details.bucket, [{ key, name }]),
+              onClick: () => deleteEntries(bucket, [{ key, name, manifest: loaded.data }]),
             }),
         ],
         h(Button, {
           label: "Download",
-          icon: "download",
           kind: "primary",
-          href: downloadLink(bucket, key, version),
-          download: "",
+          ...downloads(name, () => downloadLink(bucket, key, version)),
         }),
       ],
     ),
@@ -76,6 +75,7 @@ export function ObjectPage({ params: { name: bucket = "", key = "", version }, o
           : h(Empty, absent),
       ),
     ),
+    h(Links, { bucket, objectKey: key, now: Number(overview.status.clockMillis) }),
     isVersioned && h(Versions, { details, objectKey: key, name }),
   ];
 }
@@ -143,9 +143,7 @@ function Versions({ details: { bucket: record, mayWrite }, objectKey: key, name 
       h(RowButton, {
         label: "Download",
         description: `Download version ${idOf(row)}`,
-        icon: "download",
-        href: downloadLink(bucket, key, idOf(row)),
-        download: "",
+        ...downloads(name, () => downloadLink(bucket, key, idOf(row))),
       }),
       mayWrite &&
         !row.isLatest &&
@@ -153,7 +151,7 @@ function Versions({ details: { bucket: record, mayWrite }, objectKey: key, name 
           label: "Restore",
           description: `Restore version ${idOf(row)}`,
           icon: "undo",
-          onClick: () => restoreVersion(record, row, name),
+          onClick: () => restoreVersion(bucket, row, name),
         }),
     ],
     mayWrite &&
@@ -181,6 +179,12 @@ function Versions({ details: { bucket: record, mayWrite }, objectKey: key, name 
         row.manifest.isDeleteMarker
           ? h(Badge, null, "Delete marker")
           : row.isLatest && h(Badge, { tone: "ok" }, "Current"),
+        h(
+          "div",
+          { class: "muted phone-only" },
+          h(Time, { millis: row.manifest.modifiedMillis }),
+          !row.manifest.isDeleteMarker && `, ${size(row.manifest.sizeBytes)}`,
+        ),
       ],
     },
     {

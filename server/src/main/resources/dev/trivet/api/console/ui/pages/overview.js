@@ -15,7 +15,6 @@ import { hostOf } from "./mounts.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const EVENTS_POLL_MILLIS = 5_000;
 const EVENTS_PER_PAGE = 8;
 const VOLUMES_NAMED = 5;
 const ROLES = {
@@ -40,7 +39,15 @@ export function OverviewPage({ overview: { status: current, capacity, isAdmin },
   }, []);
   const canAsk = isAdmin && !error && current.verdict.hasQuorum;
   const newestIndex = Math.max(...current.members.map((member) => member.appliedIndex));
-  const members = current.members.toSorted((a, b) => a.name.localeCompare(b.name));
+  // A node that is back without its data is listed beside its former self.
+  const isReplaced = (member) =>
+    !member.isReachable &&
+    current.members.some(
+      (other) => other !== member && other.name === member.name && other.role === "WAITING",
+    );
+  const members = current.members
+    .filter((member) => !isReplaced(member))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
   return [
     h("h1", { class: "visually-hidden" }, "Overview"),
     h(
@@ -112,7 +119,7 @@ function NodeLoss({ name }) {
     const held = all.filter(({ holders }) => holders.map(hostOf).includes(host.hostname));
     return { host, volumes: held.map((volume) => volume.name) };
   }
-  const { data } = useLoad(load, [name], EVENTS_POLL_MILLIS);
+  const { data } = useLoad(load, [name]);
   if (!data) {
     return null;
   }
@@ -137,11 +144,7 @@ function NodeLoss({ name }) {
 
 /** @param {{node: string}} props */
 function Events({ node }) {
-  const loaded = useLoad(
-    async () => (await call("Monitor/GetEvents")).events,
-    [],
-    EVENTS_POLL_MILLIS,
-  );
+  const loaded = useLoad(async () => (await call("Monitor/GetEvents")).events, []);
   const describe = ({ kind, text }) =>
     h("span", { class: `event ${EVENT_TONES[kind] ?? "neutral"}` }, h(Name, { text }));
   return h(

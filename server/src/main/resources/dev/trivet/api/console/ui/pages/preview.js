@@ -27,13 +27,17 @@ export function previewOf(name, { contentType, sizeBytes }, link) {
 
 /** @param {{link: string}} props */
 function Text({ link }) {
-  const loaded = useLoad(async () => {
-    const response = await fetch(link);
-    if (!response.ok || response.headers.get("content-length") > MAX_TEXT_BYTES) {
-      await response.body.cancel();
-      throw new Error("The object has changed, or cannot be read. Reload the page.");
-    }
-    return { text: await response.text() };
-  }, [link]);
+  const loaded = useLoad(
+    async () => {
+      const response = await fetch(link);
+      if (!response.ok || response.headers.get("content-length") > MAX_TEXT_BYTES) {
+        await response.body.cancel();
+        throw new Error("The object has changed, or cannot be read. Reload the page.");
+      }
+      return { text: await response.text() };
+    },
+    [link],
+    0,
+  );
   return whenLoaded(loaded, ({ text }) => h("pre", { class: "preview", tabIndex: 0 }, text));
 }

@@ -137,6 +137,9 @@ function grant(role) {
     ],
     action: "Grant",
     async submit({ kind, target, isPrefix, isWritable }) {
+      if (!target && !isPrefix) {
+        throw new Error("Enter a name, or tick the box to match every name.");
+      }
       if (kind === "KEY") {
         const range = isPrefix ? prefixRange(target) : { key: encode(target) };
         const perm = { permType: isWritable ? "READWRITE" : "READ", ...range };

@@ -1,9 +1,12 @@
 // A link to an object is a presigned S3 URL. Each has its own access key, so it can be revoked.
 import { h } from "preact";
+import { Card, Time } from "../components/basics.js";
 import { showForm, showResult } from "../components/dialog.js";
 import { CopyField } from "../components/field.js";
+import { actionsColumn, RowButton, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
 import { visible } from "../lib/bytes.js";
+import { useLoad, useLocalPages } from "../lib/load.js";
 
 const LIFETIMES = [
   ["3600", "1 hour"],
@@ -15,6 +18,11 @@ const DESCRIPTION = /^Console link until (\S+Z) to /;
 /** A description has at most 256 bytes, and a character up to four. */
 const MAX_DESCRIBED_CHARS = 48;
 
+const described = (key) => [...visible(key)].slice(-MAX_DESCRIBED_CHARS).join("");
+
+/** NaN for a key that is no link's. */
+const expiryOf = ({ description }) => Date.parse(DESCRIPTION.exec(description)?.[1]);
+
 /**
  * @param {string} bucket
  * @param {string} key
@@ -25,7 +33,7 @@ export function shareObject(bucket, key, overview) {
   const user = overview.user || "root";
   showForm({
     title: `Share ${key}`,
-    text: "Anyone who has the link can download this object until the link expires.",
+    text: "Anyone who has the link can download this object until the link expires. If the object is replaced, the link gives the new content.",
     fields: [
       {
         name: "lifetimeSeconds",
@@ -46,6 +54,11 @@ export function shareObject(bucket, key, overview) {
     ],
     action: "Create link",
     async submit({ lifetimeSeconds, endpoint }) {
+      if (key.split("/").some((part) => part === "." || part === "..")) {
+        throw new Error("Browsers remove . and .. from a link, so no link to this key would work.");
+      }
+      // This fails if the object is gone, or if the bucket's policy denies it to this user.
+      await call("Objects/Head", { bucket, key });
       const now = Number(current.clockMillis);
       await deleteExpiredKeys(user, now);
       const until = new Date(now + lifetimeSeconds * 1000).toISOString().replace(/\.\d+/, "");
@@ -53,7 +66,7 @@ export function shareObject(bucket, key, overview) {
         user,
         readOnly: true,
         ...(current.featureLevel >= BUCKET_KEYS_LEVEL ? { bucket } : { bucketPrefix: bucket }),
-        description: `Console link until ${until} to ${[...visible(key)].slice(-MAX_DESCRIBED_CHARS).join("")}`,
+        description: `Console link until ${until} to ${described(key)}`,
       });
       const request = { accessKeyId, secretAccessKey, endpoint, bucket, key, lifetimeSeconds };
       const { url } = await call("Console/PresignUrl", request).catch(async (error) => {
@@ -63,7 +76,7 @@ export function shareObject(bucket, key, overview) {
       showResult(
         "Your link is ready",
         h(CopyField, { label: "Link", value: url }),
-        h("p", { class: "muted" }, `To revoke it early, delete the access key ${accessKeyId}.`),
+        h("p", { class: "muted" }, "You can revoke it early on the object's page."),
       );
     },
   });
@@ -76,9 +89,48 @@ export function shareObject(bucket, key, overview) {
  */
 async function deleteExpiredKeys(user, now) {
   const { keys } = await call("AccessKeys/List", { user });
-  for (const { accessKeyId, description } of keys) {
-    if (Date.parse(DESCRIPTION.exec(description)?.[1]) < now) {
-      await call("AccessKeys/Delete", { accessKeyId });
-    }
+  for (const { accessKeyId } of keys.filter((each) => expiryOf(each) < now)) {
+    await call("AccessKeys/Delete", { accessKeyId });
   }
+}
+
+/**
+ * The links to an object that still work. Users see their own, and root sees all.
+ * @param {{bucket: string, objectKey: string, now: number}} props
+ */
+export function Links({ bucket, objectKey, now }) {
+  const { data } = useLoad(() => call("AccessKeys/List"), []);
+  const links = data?.keys.filter(
+    (each) =>
+      (each.bucket || each.bucketPrefix) === bucket &&
+      each.description.replace(DESCRIPTION, "") === described(objectKey) &&
+      expiryOf(each) > now,
+  );
+  const rows = useLocalPages({ data: links });
+  const columns = [
+    { title: "Access key", kind: "optional", cell: ({ accessKeyId }) => accessKeyId },
+    { title: "Created", cell: ({ createdMillis }) => h(Time, { millis: createdMillis }) },
+    { title: "Expires", cell: (each) => h(Time, { millis: expiryOf(each) }) },
+    actionsColumn(({ accessKeyId }) =>
+      h(RowButton, {
+        label: "Revoke",
+        description: `Revoke ${accessKeyId}`,
+        icon: "trash",
+        onClick: () => revoke(accessKeyId),
+      }),
+    ),
+  ];
+  return links?.length > 0 && h(Card, { title: "Links" }, h(Table, { rows, columns }));
+}
+
+/** @param {string} accessKeyId */
+function revoke(accessKeyId) {
+  showForm({
+    title: "Revoke this link?",
+    action: "Revoke",
+    async submit() {
+      await call("AccessKeys/Delete", { accessKeyId });
+      return "Revoked the link.";
+    },
+  });
 }

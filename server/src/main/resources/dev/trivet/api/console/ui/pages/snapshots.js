@@ -21,13 +21,14 @@ const SNAPSHOTS_PER_PAGE = 10;
 const SIZES_POLL_MILLIS = 30_000;
 const MEASURING_POLL_MILLIS = 2_000;
 
-/** @param {{volume: import("../lib/api.js").Message}} props */
-export function Snapshots({ volume: record }) {
-  const { name: volume, snapshotSchedule, snapshots } = record;
-  const inputs = [volume, snapshots?.generation, snapshots?.count];
+/** @param {{volume: import("../lib/api.js").Message, mayClone: boolean}} props */
+export function Snapshots({ volume: record, mayClone }) {
+  const { name: volume, snapshotSchedule, snapshots, isReadOnly } = record;
+  const inputs = [record.id, snapshots?.generation, snapshots?.count];
   const loaded = useLoad(
     async () => (await call("VolumeSnapshots/List", { volume })).snapshots.reverse(),
     inputs,
+    0,
   );
   const [isMeasuring, setMeasuring] = useState(false);
   const { data: sizes } = useLoad(
@@ -69,25 +70,28 @@ export function Snapshots({ volume: record }) {
       sortBy: ({ createdMillis }) => Number(createdMillis),
       cell: ({ createdMillis }) => h(Time, { millis: createdMillis }),
     },
-    actionsColumn(({ name }) => [
-      h(RowButton, {
-        label: "Clone",
-        description: `Clone ${name}`,
-        icon: "copy",
-        onClick: () => cloneVolume(`${volume}@${name}`),
-      }),
-      h(RowButton, {
-        label: "Roll back",
-        description: `Roll back to ${name}`,
-        icon: "undo",
-        onClick: () => rollBack(volume, name),
-      }),
-      h(RowButton, {
-        label: "Delete",
-        description: `Delete ${name}`,
-        icon: "trash",
-        onClick: () => deleteSnapshots(volume, [name]),
-      }),
+    actionsColumn((snapshot) => [
+      mayClone &&
+        h(RowButton, {
+          label: "Clone",
+          description: `Clone ${snapshot.name}`,
+          icon: "copy",
+          onClick: () => cloneVolume(`${volume}@${snapshot.name}`),
+        }),
+      !isReadOnly && [
+        h(RowButton, {
+          label: "Roll back",
+          description: `Roll back to ${snapshot.name}`,
+          icon: "undo",
+          onClick: () => rollBack(snapshot),
+        }),
+        h(RowButton, {
+          label: "Delete",
+          description: `Delete ${snapshot.name}`,
+          icon: "trash",
+          onClick: () => deleteSnapshots([snapshot]),
+        }),
+      ],
     ]),
   ];
   const sort = useSort(columns);
@@ -101,16 +105,18 @@ export function Snapshots({ volume: record }) {
         "div",
         { class: "tools" },
         h(Muted, null, kept ? `The schedule keeps ${kept}` : "No schedule"),
-        h(Button, {
-          label: "Schedule",
-          icon: "history",
-          onClick: () => scheduleSnapshots([record]),
-        }),
-        h(Button, {
-          label: "Take snapshot",
-          icon: "camera",
-          onClick: () => createSnapshot([volume]),
-        }),
+        !isReadOnly && [
+          h(Button, {
+            label: "Schedule",
+            icon: "history",
+            onClick: () => scheduleSnapshots([record]),
+          }),
+          h(Button, {
+            label: "Take snapshot",
+            icon: "camera",
+            onClick: () => createSnapshot([volume]),
+          }),
+        ],
       ),
     },
     h(Table, {
@@ -120,12 +126,13 @@ export function Snapshots({ volume: record }) {
       selectable: {
         nameOf,
         idOf: ({ generation }) => generation,
-        scope: [volume],
+        allows: () => !isReadOnly,
+        scope: [record.id],
         actions: (selected) =>
           h(Button, {
             label: "Delete selected",
             icon: "trash",
-            onClick: () => deleteSnapshots(volume, selected.map(nameOf)),
+            onClick: () => deleteSnapshots(selected),
           }),
       },
       empty: {
@@ -134,12 +141,12 @@ export function Snapshots({ volume: record }) {
         text: "A snapshot keeps the volume's present state, to browse, clone or roll back to.",
       },
     }),
-    loaded.data?.length > 1 &&
+    loaded.data?.length > 0 &&
       sizes?.totalBytes !== undefined &&
       h(
         "p",
         { class: "card-note" },
-        `Deleting all snapshots frees ${size(sizes.totalBytes)}. Data that several of them share is freed with the last one.`,
+        `Deleting all snapshots frees ${size(sizes.totalBytes)}. Data that several of them share is freed with the last one. These figures can be a minute old.`,
       ),
   );
 }

@@ -5,14 +5,16 @@ import { Button, Card, Entry, IconButton, Meter } from "../components/basics.js"
 import { showForm } from "../components/dialog.js";
 import { Table } from "../components/table.js";
 import { toast, toastError } from "../components/toasts.js";
-import { call, upload } from "../lib/api.js";
+import { ApiError, call, upload } from "../lib/api.js";
+import { isLeaving, isLoggedIn, logOut } from "../lib/cluster.js";
 import { plural, size } from "../lib/format.js";
 import { refresh, useLocalPages } from "../lib/load.js";
 import { Store, useStore } from "../lib/store.js";
+import { showVersioningForm } from "./object-actions.js";
 
 /**
  * @typedef {object} Upload
- * @property {{bucket: string, key: string}} target
+ * @property {{bucket: string, key: string, replace?: "yes"}} target
  * @property {File} file
  * @property {AbortController} cancellation
  * @property {number} fraction
@@ -23,11 +25,27 @@ import { Store, useStore } from "../lib/store.js";
 const uploads = new Store([]);
 let queue = Promise.resolve();
 
-addEventListener("beforeunload", (leaving) => {
-  if (uploads.value.some(({ error }) => !error)) {
-    leaving.preventDefault();
+const unfinished = () => uploads.value.filter(({ error }) => !error);
+const pathOf = ({ bucket, key }) => `${bucket}/${key}`;
+
+addEventListener("beforeunload", (leaving) => unfinished().length > 0 && leaving.preventDefault());
+isLeaving.subscribe(() => isLeaving.value && uploads.value.forEach(remove));
+
+/** Logs out, but asks first if that ends uploads. */
+export function confirmLogOut() {
+  const leave = async () => void logOut().catch(toastError);
+  if (unfinished().length === 0) {
+    leave();
+    return;
   }
-});
+  showForm({
+    title: "Log out?",
+    text: "These uploads are not finished, and will not be stored.",
+    items: unfinished().map(({ target }) => pathOf(target)),
+    action: "Log out",
+    submit: leave,
+  });
+}
 
 /** @param {{bucket: string, folder: string}} props */
 export function UploadButton({ bucket, folder }) {
@@ -35,7 +53,10 @@ export function UploadButton({ bucket, folder }) {
   function onChange() {
     const files = [...input.current.files];
     input.current.value = "";
-    confirmAndStart(bucket, folder, files).catch(toastError);
+    confirmAndStart(
+      bucket,
+      files.map((file) => ({ key: folder + file.name, file })),
+    ).catch(toastError);
   }
   return [
     h("input", { type: "file", multiple: true, hidden: true, ref: input, onChange }),
@@ -54,46 +75,62 @@ export function Uploads() {
     error
       ? h("span", { class: "critical toned", role: "alert" }, error.message)
       : h(Meter, { fraction, label: "Uploaded", isProgress: true });
-  const dismiss = (item) =>
+  function retry(item) {
+    const { target, file } = item;
+    confirmAndStart(target.bucket, [{ key: target.key, file }]).then(
+      () => remove(item),
+      toastError,
+    );
+  }
+  const actions = (item) => [
+    item.error &&
+      h(IconButton, { label: `Retry ${item.file.name}`, icon: "undo", onClick: () => retry(item) }),
     h(IconButton, {
       label: item.error ? "Dismiss" : "Cancel",
       icon: "close",
       onClick: () => remove(item),
-    });
+    }),
+  ];
   const columns = [
-    { title: "Name", cell: ({ file }) => h(Entry, { text: file.name, icon: "file" }) },
+    { title: "Target", cell: ({ target }) => h(Entry, { text: pathOf(target), icon: "file" }) },
     { title: "Progress", cell: progress },
     { title: "Size", kind: "number optional", cell: ({ file }) => size(file.size) },
-    { title: "Actions", kind: "actions", cell: dismiss },
+    { title: "Actions", kind: "actions", cell: actions },
   ];
   return rows.data.length > 0 && h(Card, { title: "Uploads" }, h(Table, { rows, columns }));
 }
 
 /**
  * @param {string} bucket
- * @param {string} folder
- * @param {File[]} files
+ * @param {{key: string, file: File}[]} chosen
  */
-async function confirmAndStart(bucket, folder, files) {
+async function confirmAndStart(bucket, chosen) {
+  const isQueued = (key) =>
+    unfinished().some(({ target }) => pathOf(target) === pathOf({ bucket, key }));
   const existing = [];
-  for (const file of files) {
-    if (await exists(bucket, folder + file.name)) {
-      existing.push(file.name);
+  for (const { key, file } of chosen) {
+    if (isQueued(key) || (await exists(bucket, key))) {
+      existing.push({ key, file });
+    } else {
+      enqueue({ bucket, key }, file);
     }
   }
-  const start = async () =>
-    files.forEach((file) => enqueue({ bucket, key: folder + file.name }, file));
   if (existing.length === 0) {
-    return start();
+    return;
   }
-  const isOne = existing.length === 1;
-  showForm({
-    title: `Replace ${isOne ? existing[0] : plural(existing.length, "object")}?`,
-    text: "The current content is lost unless the bucket keeps versions.",
-    confirmName: isOne ? existing[0] : bucket,
+  const names = existing.map(({ file }) => file.name);
+  const isOne = names.length === 1;
+  showVersioningForm(bucket, (versioning) => ({
+    title: `Replace ${isOne ? names[0] : plural(names.length, "object")}?`,
+    text: `${versioning === "ENABLED" ? "The bucket keeps the current content as a version." : "The current content is lost."}${
+      existing.length < chosen.length ? " The new files are uploaded in any case." : ""
+    }`,
+    items: isOne ? undefined : names,
+    confirmName: isOne ? names[0] : bucket,
     action: "Replace",
-    submit: start,
-  });
+    submit: async () =>
+      existing.forEach(({ key, file }) => enqueue({ bucket, key, replace: "yes" }, file)),
+  }));
 }
 
 /**
@@ -129,6 +166,9 @@ async function run(item) {
     uploads.set(uploads.value);
   }
   try {
+    if (!isLoggedIn()) {
+      throw new ApiError("INVALID_AUTH_TOKEN", "");
+    }
     await upload(
       item.target,
       item.file,
@@ -138,8 +178,13 @@ async function run(item) {
     remove(item);
     toast(`Uploaded ${item.file.name}.`);
     refresh();
-  } catch (error) {
+  } catch (failure) {
+    const isTaken = failure.code === "PRECONDITION_FAILED";
+    const error = isTaken ? new Error("An object of this name has appeared meanwhile.") : failure;
     update({ error });
+    if (!item.cancellation.signal.aborted) {
+      toast(`${pathOf(item.target)} was not uploaded. ${error.message}`, "critical");
+    }
   }
 }
 

@@ -15,6 +15,7 @@ import { actionsColumn, Table } from "../components/table.js";
 import { toastError } from "../components/toasts.js";
 import { call } from "../lib/api.js";
 import { visible } from "../lib/bytes.js";
+import { cluster, endReason } from "../lib/cluster.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { replaceParams } from "../lib/router.js";
 
@@ -130,12 +131,16 @@ function createUser() {
 
 /** @param {string} user */
 function changePassword(user) {
+  const me = cluster.value.overview.user;
   showForm({
     title: `Change the password of ${user}`,
     fields: PASSWORD_FIELDS,
     action: "Change",
     async submit(values) {
       await call("Auth/UserChangePassword", { name: user, password: passwordOf(values) });
+      if (user === me) {
+        endReason.set("You have changed your password. Log in with the new one.");
+      }
       return `Changed the password of ${user}.`;
     },
   });
@@ -152,9 +157,12 @@ async function grantRole(user) {
         name: "index",
         label: "Role",
         type: "select",
-        options: roles.map((role, index) => [index, visible(role)]),
+        required: true,
+        options: [["", "Choose a role"], ...roles.map((role, index) => [index, visible(role)])],
       },
     ],
+    warn: ({ index }) =>
+      roles[index] === "root" ? "This role allows everything, to all data and users." : undefined,
     action: "Grant",
     async submit({ index }) {
       await call("Auth/UserGrantRole", { user, role: roles[index] });

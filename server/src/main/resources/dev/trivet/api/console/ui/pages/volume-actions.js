@@ -5,7 +5,7 @@ import { showForm, showResult } from "../components/dialog.js";
 import { Command } from "../components/field.js";
 import { quotaField, quotaWarning } from "../components/quota.js";
 import { call } from "../lib/api.js";
-import { parseSize } from "../lib/format.js";
+import { parseSize, plural, size, utcTime } from "../lib/format.js";
 import { navigate, route } from "../lib/router.js";
 import { parseRoot, ROOT_FIELDS } from "./root-directory.js";
 import { describeSchedule, keepsFewer, parseSchedule, scheduleFields } from "./schedule.js";
@@ -85,11 +85,11 @@ export function createVolume() {
 }
 
 /** @param {Message} volume */
-export function resizeVolume({ name, quotaBytes, usedBytes }) {
+export function resizeVolume({ name, quotaBytes }) {
   showForm({
     title: `Resize ${name}`,
     fields: [quotaField(quotaBytes)],
-    warn: ({ quota }) => quotaWarning(quota, usedBytes),
+    warn: ({ quota }) => quotaWarning(quota),
     action: "Resize",
     async submit({ quota }) {
       await call("Volumes/UpdateVolume", { name, quotaBytes: parseSize(quota) });
@@ -105,15 +105,16 @@ export function configureVolume({ name, shared, sharing, durability, holders }) 
     sharing: sharing === DELEGATED ? DELEGATED : STRICT,
     durability: durability === FSYNC ? FSYNC : CLOSE,
   };
+  const offered = shared ? before.sharing : DELEGATED; // As at its creation.
   showForm({
     title: `Settings of ${name}`,
     text: holders.length > 0 ? "Turning Shared on or off applies only to new mounts." : undefined,
-    fields: settingsFields(before),
+    fields: settingsFields({ ...before, sharing: offered }),
     action: "Save",
     async submit(values) {
       const after = {
         shared: Boolean(values.shared),
-        sharing: values.sharing,
+        sharing: values.shared || values.sharing !== offered ? values.sharing : before.sharing,
         durability: values.durability,
       };
       const changes = Object.entries(after).filter(([field, value]) => value !== before[field]);
@@ -132,7 +133,9 @@ export function changeOwner({ name, owner }) {
     text: "Containers can use the volumes of the driver's user, which is volumes on a swarm.",
     fields: [{ name: "owner", label: "Owner", value: owner }],
     warn: (values) =>
-      values.owner.trim() ? undefined : "Without an owner, every user may use it.",
+      values.owner.trim()
+        ? undefined
+        : "Without an owner, the volume driver and every user with the role unowned-storage may use it.",
     action: "Save",
     async submit(values) {
       await call("Volumes/UpdateVolume", { name, owner: values.owner.trim() });
@@ -190,31 +193,39 @@ export function cloneVolume(from) {
   });
 }
 
-/** @param {string[]} names */
-export function deleteVolumes(names) {
-  const subject = nameOrCount(names, "volume");
+const nameOf = ({ name }) => name;
+
+/** @param {Message} volume */
+function describe({ name, usedBytes, snapshots, removedMillis }) {
+  const kept = snapshots?.count > 0 ? ` and ${plural(snapshots.count, "snapshot")}` : "";
+  const deleted = removedMillis > 0 ? `, deleted ${utcTime(removedMillis)}` : "";
+  return `${name}: ${size(usedBytes)}${kept}${deleted}`;
+}
+
+/** @param {Message[]} volumes */
+export function deleteVolumes(volumes) {
+  const subject = nameOrCount(volumes.map(nameOf), "volume");
+  const remove = ({ name, id }) => call("Volumes/DeleteVolume", { name, id });
   async function deleteOne() {
-    const { trashed } = await call("Volumes/DeleteVolume", { name: subject });
+    const { trashed } = await remove(volumes[0]);
     if (route.value.page !== "volumes") {
       navigate("volumes");
     }
     return trashed ? `Moved ${subject} to the trash.` : `Destroyed ${subject}.`;
   }
-  const deleteAll = submitEach({ items: names, verb: "Deleted", noun: "volume" }, (name) =>
-    call("Volumes/DeleteVolume", { name }),
-  );
+  const deleteAll = submitEach({ items: volumes, verb: "Deleted", noun: "volume", nameOf }, remove);
   showForm({
     title: `Delete ${subject}?`,
     text: "A volume moves to the trash with its snapshots. If the trash is turned off, it is destroyed at once.",
+    items: volumes.map(describe),
     confirmName: subject,
     action: "Delete",
-    submit: names.length === 1 ? deleteOne : deleteAll,
+    submit: volumes.length === 1 ? deleteOne : deleteAll,
   });
 }
 
 /** @param {Message[]} trashed */
 export function undeleteVolumes(trashed) {
-  const nameOf = ({ name }) => name;
   showForm({
     title: `Undelete ${nameOrCount(trashed.map(nameOf), "volume")}?`,
     text: "Each gets its old name. To choose another, undelete it on its own.",
@@ -243,16 +254,18 @@ export function undeleteVolume({ name, id }) {
   });
 }
 
-/** @param {string[]} names */
-export function purgeVolumes(names) {
-  const subject = nameOrCount(names, "volume");
+/** @param {Message[]} trashed */
+export function purgeVolumes(trashed) {
+  const subject = nameOrCount(trashed.map(nameOf), "volume");
   showForm({
     title: `Destroy ${subject}?`,
-    text: `This destroys every volume of ${names.length === 1 ? "this name" : "these names"} in the trash. It cannot be undone.`,
+    text: "This cannot be undone.",
+    items: trashed.map(describe),
     confirmName: subject,
     action: "Destroy",
-    submit: submitEach({ items: names, verb: "Destroyed", noun: "volume" }, (name) =>
-      call("Volumes/PurgeTrash", { name }),
+    submit: submitEach(
+      { items: trashed, verb: "Destroyed", noun: "volume", nameOf },
+      ({ name, id }) => call("Volumes/PurgeTrash", { name, id }),
     ),
   });
 }
@@ -274,36 +287,44 @@ export function createSnapshot(volumes) {
 }
 
 /**
- * @param {string} volume
- * @param {string} name of the snapshot
+ * Names can be used again, so a request also has the id.
+ * @param {Message} snapshot
  */
-export function rollBack(volume, name) {
+const requestFor = ({ volume, name, volumeId, generation }) => ({
+  volume,
+  name,
+  id: { volumeId, generation },
+});
+
+/** @param {Message} snapshot */
+export function rollBack(snapshot) {
+  const { volume, name } = snapshot;
   showForm({
     title: `Roll ${volume} back to ${name}?`,
     text: "The volume must not be mounted. Its present state is kept as a new snapshot.",
     confirmName: volume,
     action: "Roll back",
     async submit() {
-      await call("VolumeSnapshots/Rollback", { volume, name });
+      await call("VolumeSnapshots/Rollback", requestFor(snapshot));
       return `Rolling ${volume} back to ${name}.`;
     },
   });
 }
 
-/**
- * @param {string} volume
- * @param {string[]} names of the snapshots
- */
-export function deleteSnapshots(volume, names) {
-  const subject = nameOrCount(names, "snapshot");
-  const nameOf = (name) => `${volume}@${name}`;
+/** @param {Message[]} snapshots of one volume */
+export function deleteSnapshots(snapshots) {
+  const subject = nameOrCount(snapshots.map(nameOf), "snapshot");
+  const fullName = ({ volume, name }) => `${volume}@${name}`;
+  const isOne = snapshots.length === 1;
   showForm({
-    title: `Delete ${names.length === 1 ? nameOf(subject) : `${subject} of ${volume}`}?`,
+    title: `Delete ${isOne ? fullName(snapshots[0]) : `${subject} of ${snapshots[0].volume}`}?`,
     text: "This cannot be undone.",
+    items: isOne ? undefined : snapshots.map(nameOf),
     confirmName: subject,
     action: "Delete",
-    submit: submitEach({ items: names, verb: "Deleted", noun: "snapshot", nameOf }, (name) =>
-      call("VolumeSnapshots/Delete", { volume, name }),
+    submit: submitEach(
+      { items: snapshots, verb: "Deleted", noun: "snapshot", nameOf: fullName },
+      (snapshot) => call("VolumeSnapshots/Delete", requestFor(snapshot)),
     ),
   });
 }

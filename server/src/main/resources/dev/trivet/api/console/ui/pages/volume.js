@@ -5,7 +5,7 @@ import { ActivityCharts } from "../components/chart.js";
 import { whenLoaded } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { call } from "../lib/api.js";
-import { count, size } from "../lib/format.js";
+import { count } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { href } from "../lib/router.js";
 import { MOUNT_COLUMNS, mountRows } from "./mounts.js";
@@ -22,16 +22,11 @@ import { Usage } from "./volumes.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const POLL_MILLIS = 5_000;
 const MOUNTS_PER_PAGE = 10;
 
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function VolumePage({ params: { name = "" }, overview }) {
-  const loaded = useLoad(
-    async () => (await call("Volumes/GetVolume", { name })).volume,
-    [name],
-    POLL_MILLIS,
-  );
+  const loaded = useLoad(async () => (await call("Volumes/GetVolume", { name })).volume, [name]);
   const backups = useLoad(
     async () => overview.isAdmin && (await call("Backups/ListHistory")).backups,
     [overview.isAdmin],
@@ -42,8 +37,14 @@ export function VolumePage({ params: { name = "" }, overview }) {
       PageHeader,
       { title: name, trail: [["Volumes", href("volumes")]] },
       volume && [
-        h(Button, { label: "Resize", icon: "edit", onClick: () => resizeVolume(volume) }),
-        h(Button, { label: "Settings", icon: "settings", onClick: () => configureVolume(volume) }),
+        !volume.isReadOnly && [
+          h(Button, { label: "Resize", icon: "edit", onClick: () => resizeVolume(volume) }),
+          h(Button, {
+            label: "Settings",
+            icon: "settings",
+            onClick: () => configureVolume(volume),
+          }),
+        ],
         overview.isAdmin &&
           overview.isAuthEnabled &&
           h(Button, { label: "Owner", icon: "user", onClick: () => changeOwner(volume) }),
@@ -52,8 +53,10 @@ export function VolumePage({ params: { name = "" }, overview }) {
           icon: "services",
           onClick: () => showStackLines(volume),
         }),
-        h(Button, { label: "Clone", icon: "copy", onClick: () => cloneVolume(name) }),
-        h(Button, { label: "Delete", icon: "trash", onClick: () => deleteVolumes([name]) }),
+        overview.mayCreateVolumes &&
+          h(Button, { label: "Clone", icon: "copy", onClick: () => cloneVolume(name) }),
+        !volume.isReadOnly &&
+          h(Button, { label: "Delete", icon: "trash", onClick: () => deleteVolumes([volume]) }),
         h(Button, {
           label: "Browse files",
           icon: "folder",
@@ -74,7 +77,10 @@ export function VolumePage({ params: { name = "" }, overview }) {
       whenLoaded(loaded, (data) => h(Facts, { kind: "tiles", items: factsOf(data, backups.data) })),
     ),
     volume?.holders.length > 0 && h(Mounts, { volume }),
-    volume && [h(ActivityCharts, { key: name, volume: name }), h(Snapshots, { volume })],
+    volume && [
+      h(ActivityCharts, { key: name, volume: name }),
+      h(Snapshots, { volume, mayClone: overview.mayCreateVolumes }),
+    ],
   ];
 }
 
@@ -101,7 +107,6 @@ function factsOf(volume, backups) {
   return [
     ["Used", h(Usage, { volume })],
     ["Files and directories", count(volume.inodeCount)],
-    volume.snapshotBytes > 0 && ["Only in snapshots", size(volume.snapshotBytes)],
     ["Access", volume.shared ? h(Badge, { tone: "accent" }, "Shared") : "One server"],
     volume.shared && ["Sharing mode", mode],
     ["Durability", volume.durability === "DURABILITY_FSYNC" ? "On fsync" : "On close"],

@@ -31,17 +31,18 @@ import {
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const POLL_MILLIS = 5_000;
 const ACTIVITY_MILLIS = 30_000;
 /** What each file and directory counts against the quota. */
 const INODE_BYTES = 512;
 
 const nameOf = ({ name }) => name;
 const idOf = ({ id }) => id;
+const allows = ({ isReadOnly }) => !isReadOnly;
 
 const SELECTABLE = {
   nameOf,
   idOf,
+  allows,
   actions: (selected) => [
     h(Button, {
       label: "Take snapshot",
@@ -49,11 +50,7 @@ const SELECTABLE = {
       onClick: () => createSnapshot(selected.map(nameOf)),
     }),
     h(Button, { label: "Schedule", icon: "history", onClick: () => scheduleSnapshots(selected) }),
-    h(Button, {
-      label: "Delete selected",
-      icon: "trash",
-      onClick: () => deleteVolumes(selected.map(nameOf)),
-    }),
+    h(Button, { label: "Delete selected", icon: "trash", onClick: () => deleteVolumes(selected) }),
   ],
 };
 
@@ -71,55 +68,47 @@ const TRASH_COLUMNS = [
     sortBy: ({ removedMillis }) => Number(removedMillis),
     cell: (volume) => h(Time, { millis: volume.removedMillis }),
   },
-  {
-    title: "Destroyed",
-    kind: "optional",
-    cell: (volume) => h(Time, { millis: volume.purgeMillis }),
-  },
-  actionsColumn((volume) => [
-    h(RowButton, {
-      label: "Undelete",
-      description: `Undelete ${volume.name}`,
-      icon: "undo",
-      onClick: () => undeleteVolume(volume),
-    }),
-    h(RowButton, {
-      label: "Destroy",
-      description: `Destroy ${volume.name}`,
-      icon: "trash",
-      onClick: () => purgeVolumes([volume.name]),
-    }),
-  ]),
+  { title: "Expires", kind: "optional", cell: (volume) => h(Time, { millis: volume.purgeMillis }) },
+  actionsColumn(
+    (volume) =>
+      allows(volume) && [
+        h(RowButton, {
+          label: "Undelete",
+          description: `Undelete ${volume.name}`,
+          icon: "undo",
+          onClick: () => undeleteVolume(volume),
+        }),
+        h(RowButton, {
+          label: "Destroy",
+          description: `Destroy ${volume.name}`,
+          icon: "trash",
+          onClick: () => purgeVolumes([volume]),
+        }),
+      ],
+  ),
 ];
 
 const TRASH_SELECTABLE = {
   nameOf: ({ name }) => `deleted volume ${name}`,
   idOf,
+  allows,
   actions: (selected) => [
     h(Button, {
       label: "Undelete selected",
       icon: "undo",
       onClick: () => undeleteVolumes(selected),
     }),
-    h(Button, {
-      label: "Destroy selected",
-      icon: "trash",
-      onClick: () => purgeVolumes([...new Set(selected.map(nameOf))]),
-    }),
+    h(Button, { label: "Destroy selected", icon: "trash", onClick: () => purgeVolumes(selected) }),
   ],
 };
 
 /** @param {{params: import("../lib/router.js").Params, overview: Message}} props */
 export function VolumesPage({ params: { filter }, overview }) {
   const list = async (trash) => (await call("Volumes/ListVolumes", { trash })).volumes;
-  const volumes = useLoad(() => list(false), [], POLL_MILLIS);
+  const volumes = useLoad(() => list(false), []);
   const trashSort = useSort(TRASH_COLUMNS);
   const trash = useLocalPages(trashSort.apply(useLoad(() => list(true), [])), { filter });
-  const activity = useLoad(
-    () => recentActivity(overview.status.clockMillis - ACTIVITY_MILLIS),
-    [],
-    POLL_MILLIS,
-  );
+  const activity = useLoad(() => recentActivity(overview.status.clockMillis - ACTIVITY_MILLIS), []);
   const rates = new Map(activity.data?.volumes.map((each) => [each.name, each.requestsPerSecond]));
   const columns = [
     {
@@ -141,7 +130,9 @@ export function VolumesPage({ params: { filter }, overview }) {
       sortBy: ({ snapshots }) => snapshots?.count ?? 0,
       cell: ({ snapshots, snapshotBytes }) => [
         snapshots?.count || h(Muted, null, "None"),
-        snapshots?.count > 0 && snapshotBytes > 0 && h(Muted, null, ` (${size(snapshotBytes)})`),
+        snapshots?.count > 0 &&
+          snapshotBytes > 0 &&
+          h(Muted, null, ` (about ${size(snapshotBytes)})`),
       ],
     },
     {
@@ -172,7 +163,8 @@ export function VolumesPage({ params: { filter }, overview }) {
     h(
       PageHeader,
       { title: "Volumes", note: "File systems that follow their service to any server." },
-      h(Button, { label: "Create volume", icon: "plus", kind: "primary", onClick: createVolume }),
+      overview.mayCreateVolumes &&
+        h(Button, { label: "Create volume", icon: "plus", kind: "primary", onClick: createVolume }),
     ),
     h(
       Card,

@@ -131,8 +131,9 @@ function Section({ section, loaded }) {
     {
       title: "Settings",
       kind: "optional",
-      cell: ({ settings, arn }) => [
+      cell: ({ settings, arn, hasToken }) => [
         section.describe(settings),
+        hasToken && ", with a token",
         h("div", { class: "muted mono" }, h(Name, { text: arn })),
       ],
     },
@@ -171,15 +172,21 @@ function Section({ section, loaded }) {
 
 /** @param {Webhook} webhook */
 function stateOf(webhook) {
-  const { error, failingSinceMillis, queuedEvents, droppedEvents } = webhook;
+  const { error, failingSinceMillis, queuedEvents, droppedEvents, isConfirmed } = webhook;
+  const [tone, state] = error
+    ? ["critical", "Failing"]
+    : isConfirmed
+      ? ["ok", "Works"]
+      : ["neutral", "Not confirmed"];
   return [
     h(
       "div",
       { class: "webhook-state" },
-      h(Badge, { tone: error ? "critical" : "ok" }, error ? "Failing" : "No errors"),
+      h(Badge, { tone }, state),
       queuedEvents > 0 && h(Badge, null, `${count(queuedEvents)} queued`),
       droppedEvents > 0 && h(Badge, { tone: "warning" }, `${count(droppedEvents)} dropped`),
     ),
+    !error && !isConfirmed && h("div", { class: "muted" }, "Send a test."),
     error &&
       h(
         "div",
@@ -210,17 +217,18 @@ function edit(section, old) {
         name: "url",
         label: "URL",
         required: !old?.origin,
-        hint: old?.origin
-          ? "Leave it empty to keep the URL and the token."
-          : "It is not shown again.",
+        hint: old?.origin ? "Leave it empty to keep the URL." : "It is not shown again.",
       },
       {
         name: "token",
         label: "Bearer token",
         type: "password",
         autocomplete: "new-password",
-        hint: "Only if the receiver needs one.",
+        hint: old?.hasToken
+          ? "Leave it empty to keep the token."
+          : "Only if the receiver needs one.",
       },
+      old?.hasToken && { name: "removesToken", label: "Remove the token", type: "checkbox" },
       {
         name: "caCertificates",
         label: "Private CA",
@@ -239,15 +247,16 @@ function edit(section, old) {
         // The node would reject it too, but its audit log shows names.
         throw new Error("Enter a short name such as ops. The URL has its own field.");
       }
-      if (values.token && !url) {
-        throw new Error("Enter the URL together with a new token.");
+      if (values.token && values.removesToken) {
+        throw new Error("Enter a new token, or remove the token, but not both.");
       }
+      const token = values.removesToken ? "" : values.token || undefined;
       if (!old && (await loadWebhooks()).some((other) => other.name === name)) {
         throw new Error(`The webhook ${name} exists already.`);
       }
       await call("Webhooks/Set", {
         name,
-        target: url ? { url, token: values.token } : undefined,
+        target: url || token !== undefined ? { url, token } : undefined,
         settings: { ...section.parse(values), caCertificates: values.caCertificates.trim() },
       });
       return `Saved ${name}.`;
