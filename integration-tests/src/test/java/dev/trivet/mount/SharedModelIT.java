@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.internal.locks.ProcessLock;
 import dev.trivet.mount.SharingProgram.Pause;
 import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
-import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.SessionResponse;
@@ -221,7 +221,7 @@ final class SharedModelIT {
 
       mount.put("second", new byte[1]);
       LockRange range = LockRange.newBuilder().setIsExclusive(true).build();
-      assertThat(mount.locks().tryLock(mount.open("second"), new HeldLock(1, 1, 1, range)))
+      assertThat(mount.locks().tryLock(mount.open("second"), new ProcessLock(1, 1, 1, range)))
           .isTrue();
 
       assertThat(mount.channel.calls()).isSubsetOf("FollowChanges");
@@ -233,8 +233,9 @@ final class SharedModelIT {
   void anAbandonedDowngradeDoesNotMakeASharedRangeExclusiveAgain() {
     String volume = node.newSharedVolume(0);
     LockRange range = LockRange.newBuilder().setEnd(9).build();
-    HeldLock shared = new HeldLock(1, 1, 1, range);
-    HeldLock exclusive = new HeldLock(1, 1, 1, range.toBuilder().setIsExclusive(true).build());
+    ProcessLock shared = new ProcessLock(1, 1, 1, range);
+    ProcessLock exclusive =
+        new ProcessLock(1, 1, 1, range.toBuilder().setIsExclusive(true).build());
     try (SharingMount one = new SharingMount(node, volume);
         SharingMount other = new SharingMount(node, volume)) {
       one.put("file", new byte[1]);

@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.internal.MountState;
+import dev.trivet.files.internal.locks.FileLocks;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.cache.DirectoryName;
 import dev.trivet.mount.journal.Futures;
@@ -202,12 +203,11 @@ final class SharingMount implements AutoCloseable {
                 CloseSessionRequest.newBuilder().setSessionId(session.calls().sessionId()).build());
   }
 
-  /** Ends the mount without writing anything back. */
-  @SuppressWarnings("deprecation") // So that the released adapter of the locks is tested too.
-  dev.trivet.mount.shared.SharedLocks locks() {
-    return shared.locks();
+  FileLocks locks() {
+    return shared.files().locks();
   }
 
+  /** Ends the mount without writing anything back. */
   @Override
   public void close() {
     session.close();

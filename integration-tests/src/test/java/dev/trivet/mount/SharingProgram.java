@@ -10,10 +10,10 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.internal.locks.ProcessLock;
 import dev.trivet.files.internal.session.VolumeSession;
 import dev.trivet.mount.internal.requests.VolumeFileSystem;
 import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.shared.HeldLock;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
@@ -287,7 +287,7 @@ final class SharingProgram implements AutoCloseable {
     if (type == 0) {
       handle.mount.locks().unlock(handle.inode, handle.owner, range);
     } else {
-      HeldLock wanted = new HeldLock(handle.owner, handle.owner, 1, range);
+      ProcessLock wanted = new ProcessLock(handle.owner, handle.owner, 1, range);
       assertThat(handle.mount.locks().test(handle.inode, wanted) == null)
           .as("F_GETLK")
           .isEqualTo(isFree);

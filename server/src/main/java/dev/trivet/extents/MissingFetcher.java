@@ -11,13 +11,11 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.internal.Outage;
 import dev.trivet.extents.placement.Placement;
-import dev.trivet.peer.PeerNetwork;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
-import dev.trivet.store.Store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.BitSet;
@@ -113,13 +111,6 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private record Pause(long untilNanos, long lengthNanos) {}
 
   /** The caller owns the arguments, which must outlive this object. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public MissingFetcher(LocalExtents local, Store store, PeerNetwork network) {
-    this(local, new Placement(store, network, local.space()::room));
-  }
-
-  /** The same, with the placement that the node's other parts use. */
   public MissingFetcher(LocalExtents local, Placement placement) {
     this(local, placement, System::nanoTime);
   }

@@ -75,14 +75,6 @@ public final class JournalRecovery implements AutoCloseable {
       Executors.newFixedThreadPool(
           THREADS, Thread.ofPlatform().name("journal-recovery-", 0).daemon().factory());
 
-  /** The form of 0.3.0. An entry that names an extent waits for a leader that can check it. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public JournalRecovery(
-      CommandLog log, PeerNetwork peers, Supplier<AppliedJournals> applied, HolderService local) {
-    this(log, peers, applied, local, _ -> false);
-  }
-
   public JournalRecovery(
       CommandLog log,
       PeerNetwork peers,
@@ -107,13 +99,6 @@ public final class JournalRecovery implements AutoCloseable {
 
   public JournalReplay replay() {
     return replay;
-  }
-
-  /** The form of 0.3.0, at its feature level. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public void round(long nowMillis, List<Member> voters) {
-    round(nowMillis, voters, FeatureLevel.LARGE_DATA - 1);
   }
 
   /** Starts the work that is due at this log time. Call it often, on the leader. */

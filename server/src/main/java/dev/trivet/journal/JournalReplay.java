@@ -50,13 +50,6 @@ public final class JournalReplay {
   private final LongAdder replayedEntries = new LongAdder();
   private final LongAdder incomplete = new LongAdder();
 
-  /** The form of 0.3.0, which replays no entry that names an extent. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public JournalReplay(Function<JournalCommand, Outcome> commit) {
-    this(commit, _ -> false);
-  }
-
   /**
    * @param commit applies a command; may block, and throws if the outcome is unknown
    * @param areStored whether the slices' extents are known to exist; may block

@@ -9,7 +9,6 @@ import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import dev.trivet.state.volumes.Mutations;
@@ -38,22 +37,6 @@ public final class OfflineReplay {
   private OfflineReplay(StateMachine state, LogPosition last) {
     this.state = state;
     this.last = last;
-  }
-
-  /**
-   * The form of 0.3.0, which cannot look for extents.
-   *
-   * @throws IOException before any change, if a journal may name extents (feature level 7)
-   */
-  @Deprecated
-  public static LogPosition closeAll(StateMachine state, LogPosition last, Segments segments)
-      throws IOException {
-    try (ReadView view = state.store().view()) {
-      if (Journals.unclosed(view).stream().anyMatch(JournalRecord::hasExtentTerms)) {
-        throw new IOException("a journal may name extents: pass this node's name and extents");
-      }
-    }
-    return closeAll(state, last, segments, "", _ -> false);
   }
 
   /**

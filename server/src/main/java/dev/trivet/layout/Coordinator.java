@@ -62,18 +62,7 @@ public final class Coordinator {
       Supplier<PartitionSizes> sizes,
       long healAfterMillis,
       long nowMillis,
-      int featureLevel) {
-    /** The form of 0.3.0, at its feature level. */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-    public Observation(
-        List<MemberView> views,
-        Supplier<PartitionSizes> sizes,
-        long healAfterMillis,
-        long nowMillis) {
-      this(views, sizes, healAfterMillis, nowMillis, FeatureLevel.LARGE_DATA - 1);
-    }
-  }
+      int featureLevel) {}
 
   /**
    * Since when a member has been reachable, or unreachable, and the epoch that it last reported.

@@ -24,13 +24,6 @@ public record MemberView(String name, long id, boolean isVoter, @Nullable Report
       long oldestUploadEpoch,
       long appliedIndex,
       String moveError) {
-    /** Without stalled moves. */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-    public Report(
-        long capacityBytes, long availableBytes, long oldestUploadEpoch, long appliedIndex) {
-      this(capacityBytes, availableBytes, oldestUploadEpoch, appliedIndex, "");
-    }
 
     boolean isStalledForSpace() {
       return moveError.equals(ErrorCode.NO_SPACE.name());

@@ -50,14 +50,6 @@ public final class MoveAdmission {
     return startable;
   }
 
-  /** The form of 0.3.0, at its feature level. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public static void requireDrainable(
-      String name, Layout layout, List<MemberView> views, PartitionSizes sizes) {
-    requireDrainable(name, layout, views, sizes, FeatureLevel.LARGE_DATA - 1);
-  }
-
   /**
    * Checks that the other members can take all of a member's partitions.
    *

@@ -22,7 +22,6 @@ import dev.trivet.replicate.server.Replica;
 import dev.trivet.store.Store;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /** Wires a node's part in the replicated journal, and runs its periodic work. */
@@ -40,13 +39,6 @@ public final class JournalDuties implements AutoCloseable {
       Duty.named("journals", Schedule.timeCritical(ROUND))
           .logging(DutyEvents.failingAs(getMarker("JournalDuties.repair-failed")))
           .running(this::round);
-
-  /** The form of 0.3.0. An entry that names a new extent waits for a leader that can check it. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public JournalDuties(Replica replica, Store store, PeerNetwork peers, Segments segments) {
-    this(replica, store, peers, segments, new NamedExtents(store, _ -> Map.of()));
-  }
 
   public JournalDuties(
       Replica replica, Store store, PeerNetwork peers, Segments segments, ExtentStorage extents) {

@@ -75,42 +75,6 @@ public record NodeOptions(
     }
   }
 
-  /** The form of 0.3.0, which keeps all key history. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public NodeOptions(
-      String name,
-      Path data,
-      InitialMember.Addresses addresses,
-      String bindHost,
-      ClusterSecret secret,
-      List<InitialMember> initial,
-      RequestLimits limits,
-      SpaceLimits space,
-      NodeTls tls,
-      TokenKind tokens,
-      @Nullable Integer metricNameLimit,
-      CrossOrigin origins,
-      @Nullable S3Options s3,
-      ClusterSecret accessKeySecret) {
-    this(
-        name,
-        data,
-        addresses,
-        bindHost,
-        secret,
-        initial,
-        limits,
-        space,
-        tls,
-        tokens,
-        metricNameLimit,
-        origins,
-        s3,
-        accessKeySecret,
-        new KeyRetention.All());
-  }
-
   /** Uses defaults for the rest: no TLS, simple tokens, and no web page. */
   public NodeOptions(
       String name,

@@ -2,7 +2,6 @@ package dev.trivet.cleaner;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.scrub.StoredData;
@@ -15,12 +14,10 @@ import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.LifecycleScan;
-import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.internal.index.SpaceIndex;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -52,22 +49,6 @@ final class PackingTest {
             });
     assertThat(users).hasSize(20).allMatch(name -> name.startsWith("other/"));
     assertThat(node.extents.files).hasSize(2);
-  }
-
-  @Test
-  void inlineContentIsReturnedOnlyUntilItIsPacked() {
-    node.upgrade();
-    bucket.put("k", OBJECT);
-    @SuppressWarnings("deprecation") // This is the test of that form.
-    Supplier<ByteString> content =
-        () ->
-            node.read(
-                rows -> ObjectQueries.inlineContent(rows, bucket.versions.getFirst().manifest()));
-    assertThat(content.get()).isEqualTo(OBJECT);
-
-    node.clean(node.cleaner(CleanerPolicy.EAGER));
-
-    assertThatThrownBy(content::get).hasMessageContaining("packed");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.trivet.plugin;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.Volumes;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.plugin.keeper.DriverPaths;
 import java.io.IOException;
@@ -15,31 +14,20 @@ public final class ControlSocket implements AutoCloseable {
     this.socket = socket;
   }
 
-  /** Returns once the driver that serves the socket, if any, has handed over its mounts. */
-  @Deprecated
-  public static void takeOver(Path path, Volumes volumes) {
-    Predecessor.displace(path, true, volumes::list);
-  }
-
   /**
-   * As the other, and lends that driver the client's credentials to commit its changes with. It is
-   * asked only once the check throws no {@link TrivetException}.
+   * Returns once the driver that serves the socket, if any, has handed over its mounts. It lends
+   * that driver the client's credentials to commit its changes with, and asks it only once the
+   * check throws no {@link TrivetException}.
    */
   public static void takeOver(Path path, TrivetClient client, Runnable check) {
     Predecessor.displace(path, true, client, check);
   }
 
   /**
-   * Starts serving.
+   * Starts serving, and lets the client use the credentials of a driver that waits to take over.
    *
    * @param handOver leaves the mounts to the caller and calls {@link #stopListening}, or throws
    */
-  @Deprecated
-  public static ControlSocket serve(Path path, Runnable handOver) throws IOException {
-    return new ControlSocket(PluginSocket.serve(path, handler(handOver)));
-  }
-
-  /** As the other, and lets the client use the credentials of a driver that waits to take over. */
   public static ControlSocket serve(Path path, TrivetClient client, Runnable handOver)
       throws IOException {
     return new ControlSocket(

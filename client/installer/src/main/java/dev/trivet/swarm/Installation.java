@@ -60,42 +60,7 @@ public final class Installation {
       long nodeMemoryBytes,
       @Nullable Path stackDirectory,
       boolean wantsFirewall,
-      String dataDisk) {
-    /** With the data in Docker volumes. */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-    public Request(
-        List<String> servers,
-        String image,
-        boolean isInsecure,
-        List<String> certificateNames,
-        long nodeMemoryBytes,
-        @Nullable Path stackDirectory,
-        boolean wantsFirewall) {
-      this(
-          servers,
-          image,
-          isInsecure,
-          certificateNames,
-          nodeMemoryBytes,
-          stackDirectory,
-          wantsFirewall,
-          "");
-    }
-
-    /** Without a firewall. */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-    public Request(
-        List<String> servers,
-        String image,
-        boolean isInsecure,
-        List<String> certificateNames,
-        long nodeMemoryBytes,
-        @Nullable Path stackDirectory) {
-      this(servers, image, isInsecure, certificateNames, nodeMemoryBytes, stackDirectory, false);
-    }
-  }
+      String dataDisk) {}
 
   /**
    * How to use the installed cluster.

@@ -54,19 +54,6 @@ public record StatusReport(
     Map<String, String> firewalls) {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(90);
 
-  /** Without the state of the firewalls. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public StatusReport(
-      List<Node> nodes,
-      Map<String, String> drivers,
-      int featureLevel,
-      boolean hasAuthentication,
-      @Nullable Instant certificateExpiry,
-      List<String> problems) {
-    this(nodes, drivers, featureLevel, hasAuthentication, certificateExpiry, problems, Map.of());
-  }
-
   /**
    * One node.
    *
@@ -83,15 +70,7 @@ public record StatusReport(
       String state,
       String image,
       String data,
-      String encrypted) {
-    /** Without the facts about its disk. */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-    public Node(
-        String name, String server, String address, String task, String state, String image) {
-      this(name, server, address, task, state, image, "", ServerCheck.UNKNOWN);
-    }
-  }
+      String encrypted) {}
 
   public static StatusReport collect(Session opened) {
     return collect(opened, _ -> {});

@@ -3,12 +3,7 @@ package dev.trivet.client;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import java.util.List;
 
-/**
- * The former name of {@link ClusterHealth}.
- *
- * @deprecated use {@link ClusterHealth}
- */
-@Deprecated
+/** {@link ClusterHealth} under the name that it has in the documented API of 0.6.0 too. */
 public final class Wholeness {
   private Wholeness() {}
 

@@ -26,26 +26,8 @@ public final class PortableKeys {
   private final UnaryOperator<AccessKeyRecord> protect;
 
   public PortableKeys(SecretKeys secretKeys) {
-    this(secretKeys::portable, secretKeys::protect);
-  }
-
-  private PortableKeys(
-      UnaryOperator<AccessKeyRecord> portable, UnaryOperator<AccessKeyRecord> protect) {
-    this.portable = portable;
-    this.protect = protect;
-  }
-
-  /** Passes keys on as they are stored, but rejects the restore of one that it should encrypt. */
-  public static PortableKeys withUnknownSecret() {
-    return new PortableKeys(
-        UnaryOperator.identity(),
-        key -> {
-          if (SecretKeys.isImported(key) && key.getFingerprint().isEmpty()) {
-            throw ErrorCode.INVALID_ARGUMENT.exception(
-                "this service has no secret file to protect imported access key " + key.getId());
-          }
-          return key;
-        });
+    this.portable = secretKeys::portable;
+    this.protect = secretKeys::protect;
   }
 
   /** Passes on the parts of one backup, with its imported keys made portable. */

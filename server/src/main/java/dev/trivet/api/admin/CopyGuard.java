@@ -18,8 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,23 +62,6 @@ public final class CopyGuard {
       PeerNetwork peers,
       Function<List<ExtentId>, Set<ExtentId>> presentAmong) {
     return new CopyGuard(presentAmong, log, membership, store, peers);
-  }
-
-  /** The form of 0.3.0, which asks this node's disk about one extent at a time. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public CopyGuard(
-      CommandLog log,
-      Membership membership,
-      Store store,
-      PeerNetwork peers,
-      Predicate<ExtentId> isHere) {
-    this(
-        ids -> ids.stream().filter(isHere).collect(Collectors.toSet()),
-        log,
-        membership,
-        store,
-        peers);
   }
 
   private CopyGuard(

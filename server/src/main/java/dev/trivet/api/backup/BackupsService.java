@@ -67,19 +67,6 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
   private final PortableKeys accessKeys;
   private final SecureRandom random = new SecureRandom();
 
-  /** The form of 0.3.0, which had no imported keys: see {@link PortableKeys#withUnknownSecret}. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public BackupsService(
-      CommandLog log,
-      Store store,
-      ExtentStorage extents,
-      SpaceMonitor space,
-      AuthInterceptor authInterceptor,
-      AdminService.About about) {
-    this(log, store, extents, space, authInterceptor, about, PortableKeys.withUnknownSecret());
-  }
-
   public BackupsService(
       CommandLog log,
       Store store,

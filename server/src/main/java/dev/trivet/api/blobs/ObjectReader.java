@@ -16,12 +16,10 @@ import dev.trivet.state.objects.Listings;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.ObjectWrites;
 import dev.trivet.state.objects.Parts;
-import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.Uploads;
 import dev.trivet.state.objects.Versions;
 import dev.trivet.store.Rows;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,19 +80,6 @@ public final class ObjectReader {
    */
   public ObjectRange range(String bucket, Manifest manifest, long offset, long length) {
     return ObjectRange.of(rows, extents, bucket, manifest, offset, length);
-  }
-
-  /** The form of 0.3.0, which has to search the buckets for a version that is in a pack. */
-  @Deprecated
-  public ObjectRange range(Manifest manifest, long offset, long length) {
-    Predicate<BucketRecord> findsContent =
-        bucket ->
-            access.mayRead(bucket)
-                && SmallObjects.of(bucket.getName()).find(rows, manifest.getVersion()) != null;
-    List<BucketRecord> found =
-        manifest.getIsInline() ? ObjectQueries.buckets(rows, "", findsContent, 1) : List.of();
-    // Only a packed version needs its bucket's name.
-    return range(found.isEmpty() ? "" : found.getFirst().getName(), manifest, offset, length);
   }
 
   /** Current versions. */

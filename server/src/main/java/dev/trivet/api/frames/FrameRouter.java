@@ -3,11 +3,11 @@ package dev.trivet.api.frames;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.ConnectionCaller;
 import dev.trivet.api.edge.Statuses;
-import dev.trivet.api.port.frames.FrameService;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.Frames;
 import dev.trivet.peer.Member;
+import dev.trivet.peer.internal.frames.FrameService;
 import dev.trivet.store.StoreException;
 import io.grpc.Attributes;
 import java.nio.BufferUnderflowException;
@@ -15,12 +15,10 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The handlers of a node by frame type. Thread-safe once the port has started. */
-@SuppressWarnings("deprecation") // It has implemented this interface since 0.3.0.
 public final class FrameRouter implements FrameService {
   private final @Nullable FrameHandler[] handlers = new FrameHandler[256];
   private final Map<Integer, Supplier<ConnectionHandler>> factories = new HashMap<>();
@@ -77,7 +75,7 @@ public final class FrameRouter implements FrameService {
       }
 
       @Override
-      public ByteBuffer handle(int type, ByteBuffer payload, IntFunction<ByteBuffer> buffers) {
+      public ByteBuffer handle(int type, ByteBuffer payload, Buffers buffers) {
         Supplier<ConnectionHandler> factory = factories.get(type);
         FrameHandler handler =
             factory == null

@@ -40,20 +40,7 @@ public final class HealthPages {
   }
 
   /**
-   * Handlers by path.
-   *
-   * @param etcdVersion the version of etcd whose API is served
-   * @param version Trivet's own
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public static Map<String, HttpHandler> handlers(
-      CommandLog log, Store store, HttpHandler metrics, String etcdVersion, String version) {
-    return handlers(log, store, () -> 1, metrics, etcdVersion, version);
-  }
-
-  /**
-   * The same for a node that can count the extents it has yet to copy. No other passes {@code
+   * Handlers by path. Only a node that can count the extents it has yet to copy passes {@code
    * data=true}.
    */
   public static Map<String, HttpHandler> handlers(

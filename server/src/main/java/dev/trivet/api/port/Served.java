@@ -34,19 +34,6 @@ public record Served(
     conversations = Map.copyOf(conversations);
   }
 
-  /** The form of 0.3.0. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Served(
-      List<BindableService> services,
-      List<ServerInterceptor> interceptors,
-      Map<String, HttpHandler> handlers,
-      Map<String, StreamingHttpHandler> conversations,
-      CrossOrigin origins,
-      dev.trivet.api.port.frames.@Nullable FrameService frames) {
-    this(services, interceptors, handlers, conversations, origins, (FrameService) frames);
-  }
-
   /** Without framed connections. */
   public Served(
       List<BindableService> services,
@@ -81,26 +68,5 @@ public record Served(
   /** A copy that serves framed connections. */
   public Served withFrames(FrameService service) {
     return new Served(services, interceptors, handlers, conversations, origins, service);
-  }
-
-  /** The form of 0.3.0. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Served withFrames(dev.trivet.api.port.frames.FrameService service) {
-    return withFrames((FrameService) service);
-  }
-
-  /**
-   * The form of 0.3.0, for a {@code FrameRouter} or any other service of that release's type.
-   *
-   * @throws IllegalStateException if the service has only the internal type
-   */
-  @Deprecated
-  public dev.trivet.api.port.frames.@Nullable FrameService frames() {
-    return switch (frameService) {
-      case null -> null;
-      case dev.trivet.api.port.frames.FrameService released -> released;
-      default -> throw new IllegalStateException("this service is internal: use frameService()");
-    };
   }
 }

@@ -53,13 +53,6 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
   private ScrubReport last;
   private @Nullable ScrubPass running;
 
-  /** For a store that is always up to date. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public LocalScrub(Store store, ExtentStorage extents, Scrubber scrubber, Path file) {
-    this(store, extents, scrubber, file, () -> CompletableFuture.completedFuture(0L));
-  }
-
   /**
    * @param file holds the last report
    * @param readBarrier completes when the store has every write that was acknowledged before

@@ -35,19 +35,6 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
   private final Supplier<List<String>> absentHolders;
   private final Predicate<String> isReplaced;
 
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public ScrubService(LocalScrub local, PeerNetwork peers) {
-    this(local, peers, List::of, _ -> false);
-  }
-
-  /** The form of 0.3.0. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public ScrubService(LocalScrub local, PeerNetwork peers, Supplier<List<String>> absentHolders) {
-    this(local, peers, absentHolders, _ -> false);
-  }
-
   /**
    * @param absentHolders the names that have partitions but are not members, so that nobody checks
    *     their share

@@ -1,6 +1,5 @@
 package dev.trivet.extents.io;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.peer.internal.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,33 +32,6 @@ public final class DirectWriter implements AutoCloseable {
   private @Nullable FileChannel direct;
 
   private boolean isUnsupported;
-
-  /** Only for an open writer of a {@link Pool}. */
-  private @Nullable Semaphore permits;
-
-  /**
-   * Limits the number of writers that append through the page cache. Thread-safe.
-   *
-   * @deprecated remains for programs that were compiled against 0.3.0
-   */
-  @Deprecated
-  public static final class Pool {
-    private final Semaphore writers;
-
-    public Pool(int maxWriters) {
-      this.writers = new Semaphore(maxWriters);
-    }
-
-    /** Returns a writer for an empty file, or null if all are in use. */
-    public @Nullable DirectWriter tryOpen(Path path, FileChannel channel) {
-      if (!writers.tryAcquire()) {
-        return null;
-      }
-      DirectWriter writer = new DirectWriter(path, channel);
-      writer.permits = writers;
-      return writer;
-    }
-  }
 
   /**
    * Opens nothing yet.
@@ -94,31 +65,8 @@ public final class DirectWriter implements AutoCloseable {
     writeFully(cached, bytes, offset);
   }
 
-  /** For a writer of a {@link Pool}: writes at the channel's position, and advances it. */
-  public void append(ByteString bytes) throws IOException {
-    requirePooled();
-    writeCached(bytes.asReadOnlyByteBuffer(), cached.position());
-    cached.position(cached.position() + bytes.size());
-  }
-
-  /** Closes a writer of a {@link Pool}. */
-  public void finish() throws IOException {
-    requirePooled();
-    close();
-  }
-
-  private void requirePooled() {
-    if (permits == null) {
-      throw new IllegalStateException("the writer of " + path + " is closed, or has no pool");
-    }
-  }
-
   @Override
   public void close() throws IOException {
-    if (permits != null) {
-      permits.release();
-      permits = null;
-    }
     FileChannel open = direct;
     direct = null;
     if (open != null) {

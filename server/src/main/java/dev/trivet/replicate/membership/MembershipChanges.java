@@ -62,16 +62,6 @@ public final class MembershipChanges implements Membership {
   private final AtomicBoolean isChanging = new AtomicBoolean();
   private volatile List<Member> admitting = List.of();
 
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public MembershipChanges(
-      RaftServer server,
-      RaftServer.Division division,
-      PendingJoins pendingJoins,
-      ReplicaConfig config) {
-    this(server, division, pendingJoins, config, () -> {});
-  }
-
   /**
    * @param closeJournals as {@link dev.trivet.replicate.JournalBarrier#closeAll}
    */

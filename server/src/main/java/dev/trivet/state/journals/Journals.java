@@ -44,13 +44,6 @@ public final class Journals {
 
   private Journals() {}
 
-  /** The form of 0.3.0: one of the volume's journals, which is closed only if all are. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public static @Nullable JournalRecord find(Rows rows, long volumeId) {
-    return all(rows, volumeId).stream().findFirst().orElse(null);
-  }
-
   /** The session's journal in any state. */
   public static @Nullable JournalRecord find(Rows rows, SessionRecord session) {
     JournalRecord unclosed = find(rows, UNCLOSED, session);
@@ -93,13 +86,6 @@ public final class Journals {
         .filter(journal -> journal.getEpoch() == epoch)
         .findFirst()
         .orElse(null);
-  }
-
-  /** The form of 0.3.0: the first of {@link #allUnclosed}, or null if all are closed. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public static @Nullable JournalRecord unclosed(Rows rows, long volumeId) {
-    return allUnclosed(rows, volumeId).stream().findFirst().orElse(null);
   }
 
   /** All journals that are open or sealed. */
@@ -162,14 +148,6 @@ public final class Journals {
     return journal != null && journal.hasExtentTerms() && journal.getState() != State.CLOSED
         ? journal.getExtentTerms().getOpenedMillis()
         : nowMillis;
-  }
-
-  /** The form of 0.3.0: the volume's only journal, which names no extents. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public static @Nullable JournalRecord open(
-      EntryContext context, SessionRecord session, JournalVoters voters, long applied) {
-    return open(context, session, voters, applied, null, false);
   }
 
   /**

@@ -2,8 +2,6 @@ package dev.trivet.state.objects;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.Manifest;
@@ -100,24 +98,6 @@ public final class ObjectQueries {
   public static @Nullable Manifest head(Rows rows, String bucket, String key) {
     byte[] row = rows.get(Table.OBJECT, ObjectRows.objectKey(bucket, key));
     return row == null ? null : ObjectRows.manifest(row);
-  }
-
-  /**
-   * The form of 0.3.0: the bytes of an inline blob, in the same view as its manifest.
-   *
-   * @throws IllegalStateException if they are not in the store. From feature level 7 on they may be
-   *     in a pack, which {@link SmallObjects#require} finds.
-   */
-  @Deprecated
-  public static ByteString inlineContent(Rows rows, Manifest manifest) {
-    byte[] row = rows.get(Table.INLINE, ObjectRows.number(manifest.getVersion()));
-    if (row == null) {
-      throw new IllegalStateException(
-          "the inline bytes of object version "
-              + manifest.getVersion()
-              + " are not in the store; ObjectReader.range also reads packed objects");
-    }
-    return UnsafeByteOperations.unsafeWrap(row);
   }
 
   /**

@@ -26,19 +26,6 @@ public record MountLoad(
     boolean dropsCaches,
     boolean scales,
     List<Long> pids) {
-  /** A load that reports no CPU time. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public MountLoad(
-      Path directory,
-      Set<Row> rows,
-      Duration duration,
-      long fileMebibytes,
-      int files,
-      boolean dropsCaches,
-      boolean scales) {
-    this(directory, rows, duration, fileMebibytes, files, dropsCaches, scales, List.of());
-  }
 
   public MountLoad {
     rows = Set.copyOf(rows);

@@ -34,7 +34,7 @@ import picocli.CommandLine.ParseResult;
  * comes from the error code. A closed pipe is not reported. {@code docs/reference/scripting.md}
  * specifies all of this.
  */
-public class Errors implements IExecutionExceptionHandler, IParameterExceptionHandler {
+public final class Errors implements IExecutionExceptionHandler, IParameterExceptionHandler {
   /** The option {@code -o}, with its value if that is in the same word. */
   private static final Pattern OUTPUT = Pattern.compile("(?:-o=?|--output(?:=|$))(.*)");
 

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
  * for programs, both in the form of etcd's JSON gateway (bytes in base64); or the bare values for
  * scripts, one a line.
  */
-public class Output {
+public final class Output {
   enum Format {
     table,
     json,

@@ -50,17 +50,6 @@ public final class Failover implements Reconciler {
   private final Map<String, Long> nextPodCheck = new HashMap<>();
   private final Map<String, Long> nextTaintCheck = new HashMap<>();
 
-  /** Leaves fencing to the mounts of the replacements. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Failover(
-      KubernetesApi api,
-      String driverName,
-      Heartbeats heartbeats,
-      Function<String, VolumeRecord> volumes) {
-    this(api, driverName, heartbeats, volumes, _ -> {});
-  }
-
   /**
    * @param volumes reads a volume by its name, linearizably
    * @param fence ends the lapsed session of a volume, or throws

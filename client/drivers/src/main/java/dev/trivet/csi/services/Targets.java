@@ -45,16 +45,6 @@ public final class Targets {
   private final Consumer<List<Path>> podCheck;
   private final NamedLocks locks = new NamedLocks();
 
-  /**
-   * @param root the core's mount directory
-   * @param limit how long a call waits for a mount or an unmount
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Targets(DriverCore core, Path root, Duration limit) {
-    this(core, root, limit, _ -> {});
-  }
-
   /** Also takes a check, which throws if one of the given targets belongs to a deleted pod. */
   public Targets(DriverCore core, Path root, Duration limit, Consumer<List<Path>> podCheck) {
     this.core = core;

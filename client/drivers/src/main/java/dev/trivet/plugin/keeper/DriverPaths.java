@@ -33,20 +33,6 @@ public record DriverPaths(Path socket, Path mounts) {
     return stateDirectory().resolve(".keeper");
   }
 
-  /** No longer used: the driver asks Docker which containers use each volume. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Path workloadsFile() {
-    return stateDirectory().resolve(".workloads");
-  }
-
-  /** No longer used: the driver reports the server's services to the cluster itself. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public Path surveyFile() {
-    return stateDirectory().resolve(".survey");
-  }
-
   /** Only root may enter it, because it holds session ids and leads to the FUSE descriptors. */
   public void createStateDirectory() throws IOException {
     PrivateDirectory.create(stateDirectory());

@@ -37,11 +37,6 @@ public final class Keeper {
     store.serve();
   }
 
-  /** Serves forever, for a driver that Docker does not call. */
-  public static void runWithoutStandIn(DriverPaths paths) throws IOException {
-    DescriptorStore.listen(paths).serve();
-  }
-
   private static void acceptDocker(Path socket) throws IOException {
     Files.deleteIfExists(socket);
     ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);

@@ -110,18 +110,10 @@ public final class Journal implements AutoCloseable {
   }
 
   /**
-   * Starts an empty journal and its sender thread.
+   * Starts an empty journal and its sender thread. It is replicated if there are framed
+   * connections.
    *
    * @param linger how long an entry waits for others to share its command
-   */
-  @Deprecated
-  public static Journal start(JournalTarget target, Duration linger) {
-    return new Journal(linger, null).startSender(target, null);
-  }
-
-  /**
-   * As {@link #start(JournalTarget, Duration)}, for a journal that is replicated if there are
-   * framed connections.
    */
   public static Journal start(
       CheckpointTarget target, Duration linger, @Nullable FrameClient frames) {

@@ -38,7 +38,6 @@ public final class KernelPages {
   private static final Logger LOG = LoggerFactory.getLogger(KernelPages.class);
   private static final int SLOTS = 1 << 13;
   private static final int SIZE_SLOTS = 1 << 10;
-  private static final long NO_INODE = 0;
 
   /** Lets one drop cover many changes. */
   private static final Duration DROP_DELAY = Duration.ofMillis(100);
@@ -200,16 +199,6 @@ public final class KernelPages {
     }
   }
 
-  /**
-   * Marks the file's pages as outdated.
-   *
-   * @deprecated No thread of a mount may wait for a drop; use {@link #changed}.
-   */
-  @Deprecated
-  public void dropNow(long inode, long offset) {
-    changed(inode, () -> isOpen.test(inode));
-  }
-
   /** Whether no open file has pages that are known to be outdated. */
   public synchronized boolean isCurrent() {
     return outdated.isEmpty() && drops.isEmpty();
@@ -218,12 +207,6 @@ public final class KernelPages {
   /** Whether {@link #awaitCurrent(long)} would have nothing to do. */
   public synchronized boolean isCurrent(long inode) {
     return isCurrent() && unsized.isEmpty() && hasSize(inode);
-  }
-
-  /** As the other, for the open files only. */
-  @Deprecated
-  public void awaitCurrent() throws InterruptedException {
-    awaitCurrent(NO_INODE);
   }
 
   /**
@@ -345,7 +328,7 @@ public final class KernelPages {
   }
 
   private boolean hasSize(long inode) {
-    return inode == NO_INODE || changedAfter[slot(inode)] == 0 || sized[sizeSlot(inode)] == inode;
+    return changedAfter[slot(inode)] == 0 || sized[sizeSlot(inode)] == inode;
   }
 
   private void forgetSize(long inode) {

@@ -4,7 +4,6 @@ import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.internal.MountState;
 import dev.trivet.files.internal.VolumeFiles;
-import dev.trivet.files.internal.content.WriteMemory;
 import dev.trivet.files.internal.sharing.FrontEnd;
 import dev.trivet.mount.internal.caches.EntryAttributes;
 import dev.trivet.mount.internal.caches.KernelListings;
@@ -14,8 +13,6 @@ import dev.trivet.mount.posix.FileSystem;
 import dev.trivet.mount.posix.FileSystemSource;
 import dev.trivet.proto.resume.SavedLock;
 import dev.trivet.proto.sharing.VolumeChange;
-import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,15 +23,6 @@ import org.jspecify.annotations.Nullable;
  * the other mounts. Thread-safe.
  */
 public final class SharedMount implements FileSystemSource {
-
-  /**
-   * The limits and the clock of a mount.
-   *
-   * @param cacheBytes the limit of the metadata cache
-   * @param joinLimit how long to wait for a mount that is alone
-   */
-  public record Settings(long cacheBytes, Duration joinLimit, Clock clock) {}
-
   /**
    * What a mount inherits from the process that served it before.
    *
@@ -64,29 +52,14 @@ public final class SharedMount implements FileSystemSource {
   /**
    * Joins the volume's other mounts. Blocks.
    *
-   * @throws TrivetException VOLUME_IN_USE if another mount stays alone beyond the limit
+   * @throws TrivetException VOLUME_IN_USE if another mount stays alone for too long
    */
-  public static SharedMount open(SharedSession session, Settings settings) {
-    return join(stateOf(session, settings), settings.joinLimit());
-  }
-
-  /** As {@link #open}, on a session of the file system's own. Not part of the client's API. */
   public static SharedMount join(MountState state) {
     // A mount that is alone and has died holds up the next one until its session has expired.
-    return join(state, SessionRetries.PATIENCE);
-  }
-
-  private static SharedMount join(MountState state, Duration limit) {
-    return start(state, mount -> mount.files.sharing().join(mount.kernel, limit));
+    return start(state, mount -> mount.files.sharing().join(mount.kernel, SessionRetries.PATIENCE));
   }
 
   /** Continues the mount of another process, with the same session. Blocks. */
-  @Deprecated
-  public static SharedMount resume(SharedSession session, Settings settings, Resumption previous) {
-    return resume(stateOf(session, settings), previous);
-  }
-
-  /** As the other, on a session of the file system's own. Not part of the client's API. */
   public static SharedMount resume(MountState state, Resumption previous) {
     return start(
         state,
@@ -96,14 +69,6 @@ public final class SharedMount implements FileSystemSource {
           mount.pages.continueAfter(previous.base());
           files.sharing().resume(mount.kernel, previous.base(), previous.locks(), reopen);
         });
-  }
-
-  private static MountState stateOf(SharedSession session, Settings settings) {
-    WriteMemory memory = WriteMemory.within(session::addBufferedBytes, session::hasBufferRoom);
-    Duration linger = MountState.Settings.of(memory).linger();
-    return MountState.openShared(
-        new SuppliedSession(session, session.volume().getVolume().getName()),
-        new MountState.Settings(memory, settings.cacheBytes(), linger, settings.clock()));
   }
 
   private static SharedMount start(MountState state, Consumer<SharedMount> join) {
@@ -142,7 +107,6 @@ public final class SharedMount implements FileSystemSource {
     return files.openFiles().find(inode) != null;
   }
 
-  /** Not part of the client's API. */
   public VolumeFiles files() {
     return files;
   }
@@ -230,11 +194,6 @@ public final class SharedMount implements FileSystemSource {
       mapped.refreshed(position);
     }
     return isCurrent;
-  }
-
-  @Deprecated
-  public SharedLocks locks() {
-    return new SharedLocks(files.locks());
   }
 
   @Override

@@ -46,24 +46,6 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
   private final FrameConnections frames;
   private final Set<AsciiString> singleRequestPaths;
 
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public ProtocolDetector(
-      HttpConnections connections, InboundLimits limits, Set<AsciiString> singleRequestPaths) {
-    this(connections, new FrameConnections(null, Runnable::run), limits, singleRequestPaths);
-  }
-
-  /** The form of 0.3.0. */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // No tool rewrites its callers.
-  public ProtocolDetector(
-      HttpConnections connections,
-      dev.trivet.api.port.frames.FrameConnections frames,
-      InboundLimits limits,
-      Set<AsciiString> singleRequestPaths) {
-    this(connections, frames.unwrap(), limits, singleRequestPaths);
-  }
-
   public ProtocolDetector(
       HttpConnections connections,
       FrameConnections frames,

@@ -7,8 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,23 +20,10 @@ public final class WriteMemory {
   private static final int HEAP_PARTS = 4;
 
   private final long limitBytes;
-  private final LongConsumer observer;
-  private final BooleanSupplier hasOuterRoom;
   private final AtomicLong heldBytes = new AtomicLong();
 
   public WriteMemory(long limitBytes) {
-    this(limitBytes, bytes -> {}, () -> true);
-  }
-
-  private WriteMemory(long limitBytes, LongConsumer observer, BooleanSupplier hasOuterRoom) {
     this.limitBytes = limitBytes;
-    this.observer = observer;
-    this.hasOuterRoom = hasOuterRoom;
-  }
-
-  /** A budget that is part of one which the caller keeps. */
-  public static WriteMemory within(LongConsumer add, BooleanSupplier hasRoom) {
-    return new WriteMemory(ofHeap().limitBytes, add, hasRoom);
   }
 
   /** For all mounts of this process together: a part of its heap. */
@@ -49,7 +34,6 @@ public final class WriteMemory {
   /** Reserves bytes, or releases them if the number is negative. */
   public void add(long bytes) {
     heldBytes.addAndGet(bytes);
-    observer.accept(bytes);
   }
 
   /**
@@ -77,7 +61,7 @@ public final class WriteMemory {
         refused.add(largest);
       }
     }
-    return hasOuterRoom.getAsBoolean();
+    return true;
   }
 
   private static @Nullable OpenFile largest(List<OpenFile> files, Set<OpenFile> refused) {

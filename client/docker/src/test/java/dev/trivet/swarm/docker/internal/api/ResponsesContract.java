@@ -530,49 +530,6 @@ abstract class ResponsesContract {
     assertThat(swarm.nodes()).map(SwarmNode::hostname).containsExactly("", "");
   }
 
-  @Test
-  @SuppressWarnings("deprecation") // These are the classes that it tests.
-  void theReleasedClassesAgreeWithTheRecords() {
-    var released = new dev.trivet.swarm.docker.SwarmApi(recorded.daemon);
-    var releasedWeb = released.service("web");
-    Service web = swarm.service("web");
-
-    assertThat(released.secrets()).isEqualTo(swarm.secrets());
-    assertThat(released.nodes())
-        .map(
-            node ->
-                tuple(
-                    node.id(),
-                    node.address(),
-                    node.state(),
-                    node.isManager(),
-                    node.hasVolumeDriver("stand-in:latest")))
-        .isEqualTo(
-            swarm.nodes().stream()
-                .map(
-                    node ->
-                        tuple(
-                            node.id(),
-                            node.address(),
-                            node.state(),
-                            node.isManager(),
-                            node.hasVolumeDriver("stand-in:latest")))
-                .toList());
-    assertThat(
-            List.of(
-                releasedWeb.imageName(),
-                releasedWeb.variable("MODE"),
-                releasedWeb.secret("password")))
-        .containsExactly(web.imageName(), web.variable("MODE"), web.secret("password"))
-        .containsExactly("box:1", "fast", "password-1");
-    for (Json json : recorded.responses.list("/tasks")) {
-      var old = new dev.trivet.swarm.docker.Task(json);
-      Task task = Task.parse(json);
-      assertThat(tuple(old.describe(), old.isWanted(), releasedWeb.isCurrent(old)))
-          .isEqualTo(tuple(task.describe(), task.isWanted(), web.isCurrent(task)));
-    }
-  }
-
   private boolean isOld() {
     return version.equals("20.10");
   }
