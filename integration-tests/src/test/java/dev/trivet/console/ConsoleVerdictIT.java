@@ -192,6 +192,7 @@ final class ConsoleVerdictIT {
         BackupRecord.newBuilder()
             .setId(BackupTimes.IN_ID.format(taken) + "-00000001")
             .setLocation("s3://elsewhere/")
+            .setIsEncrypted(true)
             .setTakenMillis(taken.toEpochMilli());
     var _ =
         BackupsGrpc.newBlockingStub(root.channel())
@@ -312,6 +313,7 @@ final class ConsoleVerdictIT {
     user.click("Download cat.jpg");
     user.sees("cat.jpg cannot be downloaded.");
     user.click("Close the message");
+    user.open("maintenance");
   }
 
   @Test

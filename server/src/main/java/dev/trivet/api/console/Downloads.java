@@ -73,7 +73,7 @@ final class Downloads {
     }
   }
 
-  /** What one response contributes. Only the first one's total size is used. */
+  /** What one response contributes. The first one may know the total size. */
   private record Chunk(ByteString data, long totalBytes) {}
 
   private record Link(
@@ -102,6 +102,7 @@ final class Downloads {
   private static final class Attachment implements ResponseEncoder {
     private final String fileName;
     private final Function<Message, Chunk> chunks;
+    private long totalBytes = UNKNOWN_SIZE;
     private boolean isStarted;
 
     Attachment(String path, Function<Message, Chunk> chunks) {
@@ -112,10 +113,12 @@ final class Downloads {
     @Override
     public void message(HttpResponseStream http, Message response) {
       Chunk chunk = chunks.apply(response);
-      if (!isStarted) {
-        start(http, chunk.totalBytes());
-      }
+      totalBytes = Math.max(totalBytes, chunk.totalBytes());
+      // Until the first bytes are read, a failure can still be reported as one.
       if (!chunk.data().isEmpty()) {
+        if (!isStarted) {
+          start(http);
+        }
         http.piece(chunk.data());
       }
     }
@@ -124,7 +127,8 @@ final class Downloads {
     public void close(HttpResponseStream http, Status status, Metadata trailers) {
       if (status.isOk()) {
         if (!isStarted) {
-          start(http, 0);
+          totalBytes = 0;
+          start(http);
         }
         http.end();
       } else if (isStarted) {
@@ -134,7 +138,7 @@ final class Downloads {
       }
     }
 
-    private void start(HttpResponseStream http, long totalBytes) {
+    private void start(HttpResponseStream http) {
       isStarted = true;
       Map<String, String> headers = new HashMap<>();
       headers.put(
