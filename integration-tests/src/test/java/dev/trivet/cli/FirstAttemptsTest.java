@@ -49,17 +49,18 @@ final class FirstAttemptsTest {
   }
 
   @Test
-  void aQuotaIsListedExactlyAndWithItsUnit() {
+  void aQuotaIsListedWithItsUnitAndExactlyForPrograms() {
     run("volume create round --quota 50g");
     run("volume create half --quota 1.5g");
     run("volume create odd --quota 5000001");
     run("volume create open");
 
     assertThat(run("volume ls"))
-        .containsPattern("round +0 +50GiB ")
-        .containsPattern("half +0 +1536MiB ")
-        .containsPattern("odd +0 +5000001 ")
-        .containsPattern("open +0 +none ");
+        .containsPattern("round +0 B +50 GiB ")
+        .containsPattern("half +0 B +1.5 GiB ")
+        .containsPattern("odd +0 B +4.8 MiB ")
+        .containsPattern("open +0 B +none ");
+    assertThat(run("volume ls -o json")).contains("\"quota_bytes\":\"5000001\"");
   }
 
   @Test
