@@ -58,6 +58,18 @@ final class MappedFilesIT extends KernelMounts {
     return volume;
   }
 
+  /** One request, because a mount that has learned of the full disks rejects further ones. */
+  private void writeWhileThereIsNoRoom(Mounted mounted) throws Exception {
+    Process program =
+        startReady(
+            mounted,
+            "fd = os.open('f', os.O_CREAT | os.O_WRONLY); os.fsync(fd); print('ready'); input(); os.write(fd, b'accepted')");
+    mounted.channel().rejection =
+        name -> Set.of("Mutate", "WriteExtent").contains(name) ? ErrorCode.NO_SPACE : null;
+    proceed(program);
+    assertThat(program.waitFor()).isZero();
+  }
+
   private Process store(Mounted mounted) throws IOException {
     return startReady(mounted, STORE + "store(); print('ready'); input()");
   }
@@ -189,11 +201,7 @@ final class MappedFilesIT extends KernelMounts {
   void anUnmountKeepsWhatTheClusterHasNoRoomForYet() throws Exception {
     String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
     Mounted mounted = mount(volume);
-    Process program = store(mounted);
-    mounted.channel().rejection =
-        name -> Set.of("Mutate", "WriteExtent").contains(name) ? ErrorCode.NO_SPACE : null;
-    proceed(program);
-    program.waitFor();
+    writeWhileThereIsNoRoom(mounted);
 
     assertThatThrownBy(() -> Unmount.run(mounted.directory()))
         .hasMessageContaining("is still mounted");
@@ -204,18 +212,14 @@ final class MappedFilesIT extends KernelMounts {
     mounted.mount().awaitEnd();
 
     assertThat(mounted.mount().hasLostWrites()).isFalse();
-    assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+    assertThat(run(mount(volume), "print(open('f').read())")).isEqualTo("accepted");
   }
 
   @Test
   void aMountThatIsStoppedWaitsUntilTheClusterHasRoomForItsData() throws Exception {
     String volume = node.newVolume(0, Durability.DURABILITY_FSYNC);
     Mounted mounted = mount(volume);
-    Process program = store(mounted);
-    mounted.channel().rejection =
-        name -> Set.of("Mutate", "WriteExtent").contains(name) ? ErrorCode.NO_SPACE : null;
-    proceed(program);
-    program.waitFor();
+    writeWhileThereIsNoRoom(mounted);
 
     CompletableFuture<Void> closed =
         CompletableFuture.runAsync(mounted.mount()::close, Thread::startVirtualThread);
@@ -226,7 +230,7 @@ final class MappedFilesIT extends KernelMounts {
     closed.join();
 
     assertThat(mounted.mount().hasLostWrites()).isFalse();
-    assertThat(run(mount(volume), COUNT)).isEqualTo("256");
+    assertThat(run(mount(volume), "print(open('f').read())")).isEqualTo("accepted");
   }
 
   @Test
