@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.ratis.io.CorruptedFileException;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
@@ -49,6 +51,7 @@ public final class TornTail {
       ": this node must not continue under its old identity. Empty its data directory, start it,"
           + " and add it with 'trivet cluster add NAME'";
 
+  private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
   private static final int SECTOR = 512;
   private static final int MAX_LENGTH_BYTES = 5;
   private static final int PAYLOAD_BITS = 7;
@@ -71,6 +74,7 @@ public final class TornTail {
   public static void cut(Path dataFolder, long applied) throws IOException {
     for (Path folder : RaftFiles.logs(dataFolder)) {
       long synced = SyncMark.read(folder);
+      requireClosedSegments(folder, synced);
       long last = synced;
       try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder, OPEN_SEGMENT + "*")) {
         for (Path segment : segments) {
@@ -81,6 +85,43 @@ public final class TornTail {
       if (last >= 0) {
         SyncMark.set(folder, last);
       }
+    }
+  }
+
+  /**
+   * Ratis only warns if a closed segment ends before the last entry of its name. Above the synced
+   * index that is no damage: a truncation shortens the file before it renames it.
+   */
+  private static void requireClosedSegments(Path folder, long synced) throws IOException {
+    try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder)) {
+      for (Path segment : segments) {
+        Matcher name = CLOSED_SEGMENT.matcher(String.valueOf(segment.getFileName()));
+        if (!name.matches()) {
+          continue;
+        }
+        long missing = Long.parseLong(name.group(1)) + countEntries(segment);
+        if (missing <= Math.min(synced, Long.parseLong(name.group(2)))) {
+          throw ErrorCode.DATA_CORRUPT.exception(
+              "%s is damaged in entry %d%s".formatted(segment, missing, REMEDY));
+        }
+      }
+    }
+  }
+
+  /** The intact entries at the start of a segment. */
+  private static long countEntries(Path segment) throws IOException {
+    try (FileChannel channel = FileChannel.open(segment);
+        Arena arena = Arena.ofConfined()) {
+      TornTail file =
+          new TornTail(
+              channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena).asByteBuffer());
+      long count = 0;
+      int start = Math.min(file.log.limit(), SegmentedRaftLogFormat.getHeaderLength());
+      while (file.isWhole(start)) {
+        start = file.recordEnd(start);
+        count++;
+      }
+      return count;
     }
   }
 

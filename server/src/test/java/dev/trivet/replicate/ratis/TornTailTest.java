@@ -135,6 +135,28 @@ final class TornTailTest {
   }
 
   @Test
+  void aClosedSegmentWhoseLastEntryIsBlankIsRejected() throws IOException {
+    segment = Files.move(segment, segment.resolveSibling("log_0-" + synced));
+    TornTail.cut(data, NOTHING_APPLIED);
+    byte[] damaged = whole.clone();
+    Arrays.fill(damaged, bounds.get(bounds.size() - 2), damaged.length, (byte) 0);
+
+    mustRefuse(damaged);
+  }
+
+  @Test
+  void aClosedSegmentWhoseTruncationWasInterruptedIsAccepted() throws IOException {
+    segment = Files.move(segment, segment.resolveSibling("log_0-" + synced));
+    byte[] shortened = Arrays.copyOf(whole, bounds.get(bounds.size() - 2));
+    SyncMark.set(segment.resolveSibling("."), synced - 1);
+    Files.write(segment, shortened);
+
+    TornTail.cut(data, NOTHING_APPLIED);
+
+    assertThat(segment).hasBinaryContent(shortened);
+  }
+
+  @Test
   void aClosedSegmentOrASnapshotMayHaveTheLastSyncedEntry() throws IOException {
     Path log = segment.resolveSibling(".");
     Path closed = Files.move(segment, segment.resolveSibling("log_0-" + synced));
