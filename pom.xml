@@ -23,7 +23,12 @@
     <module>proto</module>
     <module>server</module>
     <module>client</module>
-    <module>app</module>
+    <module>drivers/docker-api</module>
+    <module>drivers/volume-drivers</module>
+    <module>tools/backup</module>
+    <module>tools/installer</module>
+    <module>tools/cli</module>
+    <module>tools/app</module>
     <module>deploy</module>
     <module>chaos-tests</module>
     <module>integration-tests</module>

@@ -18,11 +18,6 @@
     <module>files</module>
     <module>nio</module>
     <module>fuse</module>
-    <module>docker</module>
-    <module>drivers</module>
-    <module>backup</module>
-    <module>installer</module>
-    <module>cli</module>
     <module>testcontainers</module>
     <module>bom</module>
   </modules>

@@ -66,7 +66,7 @@ build_release() {
   if [[ ! -d $libraries ]]; then
     say "compiling the release"
     # Neither its tests nor its static checks are needed, and 0.1.0 has no profile that leaves them out.
-    rm -rf "$released"/{,client/}*/src/test
+    rm -rf "$released"/{,client/,drivers/,tools/}*/src/test
     sed -i '/<arg>-Xplugin:ErrorProne/d' "$released/pom.xml"
     JAVA_HOME=$("$home/trivet" java-home) env -C "$released" mvn -B -q -Punchecked -DskipTests -Dspotless.check.skip -pl deploy -am package
     libraries=$released/deploy/target/trivet/lib

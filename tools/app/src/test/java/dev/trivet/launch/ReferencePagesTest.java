@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 
 /** The generated pages of the manual match the code. */
 final class ReferencePagesTest {
-  private static final Path REFERENCE = Path.of("../docs/reference");
+  private static final Path REFERENCE = Path.of("../../docs/reference");
   private static final String REGENERATE =
-      "./trivet test -pl app -am -Dsurefire.failIfNoSpecifiedTests=false"
+      "./trivet test -pl tools/app -am -Dsurefire.failIfNoSpecifiedTests=false"
           + " -Dtest=ReferencePagesTest -Dtrivet.docs.write=true";
 
   @Test

@@ -7,6 +7,7 @@
     <groupId>dev.trivet</groupId>
     <artifactId>trivet-parent</artifactId>
     <version>0.7.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>trivet-app</artifactId>
   <name>Trivet program: main, serve, logging, demo and local cluster</name>

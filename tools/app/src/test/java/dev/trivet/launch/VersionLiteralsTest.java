@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files that must spell out the version agree with the root pom. */
 final class VersionLiteralsTest {
-  private static final Path ROOT = Path.of("..");
+  private static final Path ROOT = Path.of("../..");
   private static final String IMAGE_TAG = "trivet:(\\d+(?:\\.\\d+)+(?:-\\w+)?)";
 
   /** The tag of the first two releases, which remains a default. */
