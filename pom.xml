@@ -28,6 +28,7 @@
     <module>tools/backup</module>
     <module>tools/installer</module>
     <module>tools/cli</module>
+    <module>tools/benchmarks</module>
     <module>tools/app</module>
     <module>deploy</module>
     <module>chaos-tests</module>
@@ -251,6 +252,11 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-benchmarks</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.trivet</groupId>

@@ -22,6 +22,10 @@
       <artifactId>trivet-cli</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-benchmarks</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
     </dependency>

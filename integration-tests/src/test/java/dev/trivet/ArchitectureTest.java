@@ -14,8 +14,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.trivet.swarm.docker.internal.api.SwarmApi;
-import dev.trivet.swarm.docker.internal.api.Task;
+import dev.trivet.docker.model.SwarmApi;
+import dev.trivet.docker.model.Task;
 import java.util.Map;
 import java.util.Set;
 import org.slf4j.Marker;
@@ -37,6 +37,16 @@ final class ArchitectureTest {
           .ignoreDependency(
               describe("TrivetClient", type -> type.getSimpleName().equals("TrivetClient")),
               resideInAPackage("dev.trivet.locks"));
+
+  @ArchTest
+  static final ArchRule onlyPublishedLibrariesHaveInternalPackages =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "dev.trivet.client..", "dev.trivet.nio..", "dev.trivet.testcontainers..")
+          .should()
+          .resideInAPackage("..internal..")
+          .because("elsewhere nothing is API, and a package is named by its job");
 
   @ArchTest
   static final ArchRule replicateIsUsedThroughItsApi =
@@ -79,7 +89,7 @@ final class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.trivet.mount..", "dev.trivet.plugin..", "dev.trivet.csi..", "dev.trivet.cli..")
+              "dev.trivet.mount..", "dev.trivet.files..", "dev.trivet.driver..", "dev.trivet.cli..")
           .and()
           .resideOutsideOfPackage("dev.trivet.mount.kernel")
           .should()

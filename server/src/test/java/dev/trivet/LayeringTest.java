@@ -18,7 +18,7 @@ final class LayeringTest {
   @ArchTest static final ArchTests scheduling = ArchTests.in(SchedulingRules.class);
 
   @ArchTest
-  static final ArchRule dependenciesPointDownTheFloors =
+  static final ArchRule dependenciesPointDownTheLayers =
       layeredArchitecture()
           .consideringOnlyDependenciesInAnyPackage("dev.trivet..")
           .layer("node")
@@ -28,7 +28,7 @@ final class LayeringTest {
           .layer("watch")
           .definedBy("dev.trivet.watch..")
           .layer("lessor")
-          .definedBy("dev.trivet.lessor..")
+          .definedBy("dev.trivet.lessor..", "dev.trivet.filelocks..")
           .layer("cleaner")
           .definedBy("dev.trivet.cleaner..")
           .layer("layout")
@@ -91,7 +91,7 @@ final class LayeringTest {
               "node")
           .whereLayer("peer")
           .mayOnlyBeAccessedByLayers("api", "lessor", "journal", "extents", "replicate", "node")
-          .because("a floor that knows the one above it can neither be tested nor replaced alone");
+          .because("a layer that knows the one above it can neither be tested nor replaced alone");
 
   @ArchTest
   static final ArchRule onlyReplicateKnowsRatis =

@@ -12,7 +12,7 @@ import dev.trivet.chaos.report.JsonReport;
 import dev.trivet.chaos.report.Run;
 import dev.trivet.chaos.workload.HistoryWorkload;
 import dev.trivet.chaos.workload.Registers;
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.store.Folders;
 import java.io.IOException;
 import java.nio.file.Files;

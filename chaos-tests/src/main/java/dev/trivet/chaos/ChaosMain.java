@@ -1,7 +1,7 @@
 package dev.trivet.chaos;
 
 import dev.trivet.chaos.control.Descendants;
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;

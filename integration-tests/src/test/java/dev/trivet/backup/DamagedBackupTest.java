@@ -10,7 +10,7 @@ import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.TestCluster.Result;
-import dev.trivet.backup.internal.transfer.Spool;
+import dev.trivet.backup.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.backup.storage.DirectoryStorage;

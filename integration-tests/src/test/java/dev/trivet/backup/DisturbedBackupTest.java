@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Transport;
-import dev.trivet.backup.internal.transfer.ScheduleReport;
+import dev.trivet.backup.format.Retries;
+import dev.trivet.backup.storage.S3Transport;
+import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;

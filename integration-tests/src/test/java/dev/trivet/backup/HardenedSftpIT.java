@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.base.Splitter;
-import dev.trivet.backup.internal.sftp.SftpLocation;
-import dev.trivet.backup.internal.sftp.SftpStorage;
-import dev.trivet.backup.internal.sftp.SshCredentials;
+import dev.trivet.backup.sftp.SftpLocation;
+import dev.trivet.backup.sftp.SftpStorage;
+import dev.trivet.backup.sftp.SshCredentials;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.launch.Main;

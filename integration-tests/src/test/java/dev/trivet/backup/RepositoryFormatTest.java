@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.trivet.backup.internal.ContentReader;
-import dev.trivet.backup.internal.transfer.Spool;
+import dev.trivet.backup.format.ContentReader;
+import dev.trivet.backup.transfer.Spool;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.backup.internal.standby.StandbyClient;
+import dev.trivet.backup.standby.StandbyClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
 import java.nio.file.Files;

@@ -1,5 +1,7 @@
 package dev.trivet.cli;
 
+import java.util.List;
+import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -11,6 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** What {@code trivet bench} measures and says, at an etcd. */
 @Tag("long")
 final class BenchCommandsIT extends CommandsAtEtcd {
+  @Override
+  List<?> moreCommands() {
+    return List.of(new BenchCommand());
+  }
+
   @Test
   void aBenchCountsOperationsAndTheServersCpu() {
     int code =

@@ -1,5 +1,6 @@
 package dev.trivet.cli;
 
+import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,6 +44,11 @@ final class UsersOfEtcdIT {
 
   UsersOfEtcdIT(@TempDir Path folder) {
     this.folder = folder;
+  }
+
+  @Override
+  List<?> moreCommands() {
+    return List.of(new BenchCommand());
   }
 
   @BeforeAll

@@ -4,7 +4,7 @@ import static dev.trivet.console.ConsoleUser.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.TestCertificates;
 import dev.trivet.local.CommandRun;

@@ -2,7 +2,7 @@ package dev.trivet.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.backup.internal.standby.StandbyClient;
+import dev.trivet.backup.standby.StandbyClient;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
@@ -13,7 +13,7 @@ import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.backup.BackupsGrpc;
 import dev.trivet.proto.backup.HistoryUpdate;
 import dev.trivet.proto.backup.RunUpdate;
-import dev.trivet.proto.standby.internal.FollowerReport;
+import dev.trivet.proto.standby.FollowerReport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

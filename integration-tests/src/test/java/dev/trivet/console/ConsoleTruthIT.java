@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.CommandRun;
 import dev.trivet.proto.blobs.Content;

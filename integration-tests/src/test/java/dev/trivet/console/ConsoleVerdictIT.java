@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.cli.Cli;
 import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.internal.BackupTimes;
+import dev.trivet.common.BackupTimes;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.node.SpaceLimits;

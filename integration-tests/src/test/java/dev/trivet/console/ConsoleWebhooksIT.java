@@ -3,7 +3,7 @@ package dev.trivet.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.List;

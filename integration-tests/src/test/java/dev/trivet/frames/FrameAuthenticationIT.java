@@ -12,7 +12,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

@@ -12,7 +12,7 @@ import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import io.netty.handler.ssl.JdkSslContext;
 import java.io.DataInputStream;

@@ -14,7 +14,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
-import dev.trivet.mount.data.DataPath;
+import dev.trivet.files.data.DataPath;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.MutateRequest;

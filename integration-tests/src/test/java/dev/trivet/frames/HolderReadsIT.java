@@ -9,7 +9,7 @@ import dev.trivet.api.ApiNode;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
-import dev.trivet.mount.data.DataPath;
+import dev.trivet.files.data.DataPath;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.OpenSessionRequest;

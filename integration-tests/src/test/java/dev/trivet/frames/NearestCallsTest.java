@@ -11,7 +11,7 @@ import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestClients;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,8 +3,8 @@ package dev.trivet.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.files.internal.threads.LockOrder;
-import dev.trivet.files.internal.threads.LockRank;
+import dev.trivet.files.threads.LockOrder;
+import dev.trivet.files.threads.LockRank;
 import dev.trivet.local.LocalCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.trivet.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.logs.LogOptions;

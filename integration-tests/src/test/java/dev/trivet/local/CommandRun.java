@@ -1,5 +1,7 @@
 package dev.trivet.local;
 
+import java.util.List;
+import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.cli.Cli;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -11,7 +13,7 @@ public record CommandRun(int code, String out, String err) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     CommandLine commandLine =
-        Cli.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+        Cli.commandLineFor(List.of(new BenchCommand()), arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     int code = Cli.execute(commandLine, arguments, Cli::commandLine);
     return new CommandRun(code, out.toString(), err.toString());
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.cli.blob.BlobCommand;
+import dev.trivet.cli.objects.BlobCommand;
 import dev.trivet.client.Blobs;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.objects.Manifests;

@@ -1,5 +1,6 @@
 package dev.trivet.local;
 
+import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -344,7 +345,7 @@ final class OutputFormsIT {
   @Test
   void everyCommandIsTriedInEveryForm() {
     Set<String> all = new TreeSet<>();
-    collect(Cli.commandLine(), "", all);
+    collect(Cli.commandLineFor(List.of(new BenchCommand())), "", all);
     Set<String> tried = new TreeSet<>(USES.stream().map(Use::command).toList());
     tried.addAll(ELSEWHERE);
 
@@ -437,7 +438,7 @@ final class OutputFormsIT {
                 () ->
                     code[0] =
                         Cli.execute(
-                            Cli.commandLineFor(arguments)
+                            Cli.commandLineFor(List.of(new BenchCommand()), arguments)
                                 .setOut(new PrintWriter(out))
                                 .setErr(new PrintWriter(err)),
                             arguments,

@@ -11,7 +11,7 @@ import com.google.protobuf.BytesValue;
 import com.google.protobuf.CodedOutputStream;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.frames.Frames;
-import dev.trivet.frames.internal.SessionFrames;
+import dev.trivet.frames.SessionFrames;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.api.VolumesGrpc;
 import io.grpc.CallOptions;

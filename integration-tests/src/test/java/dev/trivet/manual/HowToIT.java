@@ -3,7 +3,7 @@ package dev.trivet.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;

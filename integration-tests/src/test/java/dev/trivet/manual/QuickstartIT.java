@@ -3,7 +3,7 @@ package dev.trivet.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestDistribution;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.trivet.archive.VolumeExport;
 import dev.trivet.archive.VolumeImport;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.content.OpenFile;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestDistribution;

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.content.OpenFiles;
-import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.files.content.OpenFiles;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.files.SetAttributes;

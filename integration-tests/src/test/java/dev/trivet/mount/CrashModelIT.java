@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.MountState;
-import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.MountState;
+import dev.trivet.files.content.WriteMemory;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.Access;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.content.OpenFile;
 import dev.trivet.foreign.TestCertificates;
 import dev.trivet.local.TestClients;
 import dev.trivet.node.InProcessCluster;

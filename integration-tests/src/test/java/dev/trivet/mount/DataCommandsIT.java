@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.volumes.MountStates;
-import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.files.session.VolumeSession;
 import dev.trivet.local.CommandRun;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;

@@ -4,7 +4,7 @@ import static dev.trivet.mount.DelegationInvariant.ENDS_BY_RETURN_OR_REPLAY;
 import static dev.trivet.mount.DelegationInvariant.OWNER_IS_ONLY_USER;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.files.session.VolumeSession;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.log.Sharing;

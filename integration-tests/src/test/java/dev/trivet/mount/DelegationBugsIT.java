@@ -2,7 +2,7 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.mount.DelegationModelIT.Scenario;
 import java.io.File;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 final class DelegationBugsIT {
-  private static final String FILES = "dev.trivet.files.internal.";
+  private static final String FILES = "dev.trivet.files.";
 
   @TempDir private Path directory;
 

@@ -14,7 +14,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Rename;
 import java.time.Duration;

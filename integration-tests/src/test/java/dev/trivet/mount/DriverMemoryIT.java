@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
-import dev.trivet.plugin.http.UnixHttpClient;
+import dev.trivet.docker.http.UnixHttpClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

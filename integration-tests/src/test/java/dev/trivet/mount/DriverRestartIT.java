@@ -12,7 +12,7 @@ import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
-import dev.trivet.plugin.http.UnixHttpClient;
+import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import java.io.BufferedReader;

@@ -4,15 +4,15 @@ import static dev.trivet.mount.InProcessMounts.bytes;
 import static dev.trivet.mount.TestMount.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.files.internal.locks.FileLocks;
-import dev.trivet.files.internal.locks.ProcessLock;
+import dev.trivet.files.locks.FileLocks;
+import dev.trivet.files.locks.ProcessLock;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.posix.NameRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Rename;
-import dev.trivet.proto.internal.sessions.LocksResponse;
+import dev.trivet.proto.sessions.LocksResponse;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.sharing.LockRange;
 import dev.trivet.proto.sharing.ReadSharedResponse;

@@ -3,8 +3,8 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.files.internal.MountState;
-import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.MountState;
+import dev.trivet.files.content.OpenFile;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;

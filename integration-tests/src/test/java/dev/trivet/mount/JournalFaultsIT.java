@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.files.internal.content.OpenFile;
+import dev.trivet.files.content.OpenFile;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.local.TestClients;

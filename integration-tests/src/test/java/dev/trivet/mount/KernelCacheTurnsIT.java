@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.Resources;
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.trivet.mount.internal.caches.ChangedName;
+import dev.trivet.mount.caches.ChangedName;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.proto.log.Sharing;

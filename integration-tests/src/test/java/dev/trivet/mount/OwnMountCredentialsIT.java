@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.TestCertificates;
-import dev.trivet.mount.internal.process.MountOrders;
+import dev.trivet.mount.process.MountOrders;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsFiles;
-import dev.trivet.proto.internal.mount.MountOrder;
+import dev.trivet.proto.mount.MountOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.MountOptions;
-import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.files.internal.locks.ProcessLock;
+import dev.trivet.files.locks.ProcessLock;
 import dev.trivet.mount.SharingProgram.Pause;
-import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.MutateResponse;

@@ -13,7 +13,7 @@ import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
-import dev.trivet.plugin.VolumePlugin;
+import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.VolumesGrpc;

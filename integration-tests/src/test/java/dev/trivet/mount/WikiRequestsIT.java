@@ -3,9 +3,9 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.trivet.bench.internal.apps.AppBench;
-import dev.trivet.bench.internal.apps.AppLoad;
-import dev.trivet.bench.internal.apps.CostMeter;
+import dev.trivet.bench.apps.AppBench;
+import dev.trivet.bench.apps.AppLoad;
+import dev.trivet.bench.apps.CostMeter;
 import dev.trivet.proto.cli.AppBenchRow;
 import dev.trivet.proto.log.Sharing;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.trivet.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.cli.internal.transfer.Workers;
+import dev.trivet.transfer.Workers;
 import dev.trivet.s3.SourceServer.Kind;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

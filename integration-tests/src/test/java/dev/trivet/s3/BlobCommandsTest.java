@@ -3,8 +3,8 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.cli.internal.transfer.FileUpload;
-import dev.trivet.cli.internal.transfer.Hashes;
+import dev.trivet.transfer.FileUpload;
+import dev.trivet.transfer.Hashes;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.BlobsGrpc;

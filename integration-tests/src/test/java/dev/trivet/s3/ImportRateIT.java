@@ -2,7 +2,7 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.cli.internal.transfer.Workers;
+import dev.trivet.transfer.Workers;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.proto.accesskeys.AccessKey;
 import java.io.IOException;

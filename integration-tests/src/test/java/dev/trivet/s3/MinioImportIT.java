@@ -3,7 +3,7 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.cli.internal.transfer.Workers;
+import dev.trivet.transfer.Workers;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.FreePorts;
 import dev.trivet.local.LocalCluster;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;

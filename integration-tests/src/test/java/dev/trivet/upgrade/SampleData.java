@@ -11,7 +11,7 @@ import dev.trivet.client.Query;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.etcd.AuthEnableRequest;

@@ -2,7 +2,6 @@ package dev.trivet.errors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.errors.internal.Outage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package dev.trivet.cleaner;
 
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import java.time.Duration;
 
 /**

@@ -1,6 +1,6 @@
 package dev.trivet.cleaner;
 
-import dev.trivet.internal.ByteRanges;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.erasure.ErasureCommand;
 import dev.trivet.proto.erasure.ErasureRecord;
 import dev.trivet.state.entry.Counter;
@@ -9,7 +9,7 @@ import dev.trivet.state.objects.Erasures;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.DeletedData;
 import dev.trivet.state.volumes.Sweep;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package dev.trivet.cleaner;
 
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.volumes.internal.index.ExtentUsage;
-import dev.trivet.state.volumes.internal.index.SliceKey;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
-import dev.trivet.state.volumes.internal.index.SpaceTotals;
+import dev.trivet.state.volumes.index.ExtentUsage;
+import dev.trivet.state.volumes.index.SliceKey;
+import dev.trivet.state.volumes.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceTotals;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;

@@ -6,7 +6,7 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.Rows;
 import java.util.Collection;
 import java.util.TreeMap;

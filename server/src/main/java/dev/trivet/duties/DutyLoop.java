@@ -2,7 +2,7 @@ package dev.trivet.duties;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.errors.internal.Outage;
+import dev.trivet.errors.Outage;
 import dev.trivet.proto.api.DutyStatus;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.trivet.extents;
 
-import dev.trivet.extents.internal.io.Crc64Nvme;
+import dev.trivet.extents.io.Crc64Nvme;
 import java.util.zip.Checksum;
 
 /** CRC-64/NVME behind the JDK's interface, for S3's checksums. Used by one thread. */

@@ -2,12 +2,12 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.internal.io.CommitPriority;
+import dev.trivet.extents.io.CommitPriority;
 import dev.trivet.extents.io.DiskThreads;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.extents.io.DiskThreads.Task;
 import dev.trivet.extents.io.DiskThreads.Work;
-import dev.trivet.peer.internal.frames.BufferQuota;
+import dev.trivet.peer.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;

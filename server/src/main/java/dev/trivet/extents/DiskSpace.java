@@ -1,8 +1,8 @@
 package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.internal.io.InodeGauge;
-import dev.trivet.extents.internal.io.Inodes;
+import dev.trivet.extents.io.InodeGauge;
+import dev.trivet.extents.io.Inodes;
 import dev.trivet.extents.placement.Room;
 import java.io.File;
 import java.nio.file.Path;

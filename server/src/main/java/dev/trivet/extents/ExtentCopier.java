@@ -2,7 +2,7 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.internal.io.ExtentDownload;
+import dev.trivet.extents.io.ExtentDownload;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.peer.Member;
 import dev.trivet.state.entry.ExtentId;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.internal.io.Chunk;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.frames.ExtentFrames;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.PeerErrors;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentDiscardResponse;
 import dev.trivet.proto.peer.ExtentFrame;

@@ -1,10 +1,10 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.extents.internal.io.Chunk;
+import dev.trivet.extents.io.Chunk;
 import dev.trivet.extents.placement.Room;
-import dev.trivet.internal.ByteRanges;
-import dev.trivet.internal.LostRanges;
+import dev.trivet.common.ByteRanges;
+import dev.trivet.common.LostRanges;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.state.entry.ExtentId;
@@ -92,7 +92,7 @@ public interface ExtentStorage {
 
   /**
    * Called between the steps of background work; see {@link
-   * dev.trivet.extents.internal.io.CommitPriority}.
+   * dev.trivet.extents.io.CommitPriority}.
    */
   default void giveWay() {}
 

@@ -5,13 +5,13 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.internal.io.BlockChecksums;
-import dev.trivet.extents.internal.io.Chunk;
-import dev.trivet.extents.internal.io.Crc64Nvme;
+import dev.trivet.extents.io.BlockChecksums;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.extents.io.DirectWriter;
 import dev.trivet.extents.io.DiskThreads.Pending;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Folders;
 import java.io.IOException;

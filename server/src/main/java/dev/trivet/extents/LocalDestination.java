@@ -1,8 +1,8 @@
 package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.internal.io.Chunk;
-import dev.trivet.extents.internal.quorum.Destination;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.quorum.Destination;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.state.entry.ExtentId;

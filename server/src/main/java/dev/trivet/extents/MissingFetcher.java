@@ -9,7 +9,7 @@ import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.errors.internal.Outage;
+import dev.trivet.errors.Outage;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;

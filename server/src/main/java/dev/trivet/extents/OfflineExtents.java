@@ -1,6 +1,6 @@
 package dev.trivet.extents;
 
-import dev.trivet.extents.internal.io.Crc64Nvme;
+import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;

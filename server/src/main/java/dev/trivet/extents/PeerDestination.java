@@ -2,8 +2,8 @@ package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.internal.io.Chunk;
-import dev.trivet.extents.internal.quorum.Destination;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.quorum.Destination;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentEnd;

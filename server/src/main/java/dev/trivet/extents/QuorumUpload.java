@@ -5,11 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.internal.io.Chunk;
-import dev.trivet.extents.internal.io.Crc64Nvme;
-import dev.trivet.extents.internal.quorum.QuorumWrite;
-import dev.trivet.frames.internal.ExtentFrames;
-import dev.trivet.peer.internal.frames.FrameBuffer;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.io.Crc64Nvme;
+import dev.trivet.extents.quorum.QuorumWrite;
+import dev.trivet.frames.ExtentFrames;
+import dev.trivet.peer.frames.FrameBuffer;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;

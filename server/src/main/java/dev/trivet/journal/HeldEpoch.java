@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
-import dev.trivet.state.journals.internal.JournalInvariant;
+import dev.trivet.state.journals.JournalInvariant;
 import dev.trivet.state.volumes.Mutations;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -12,7 +12,7 @@ import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.journal.JournalTail;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
-import dev.trivet.state.journals.internal.JournalInvariant;
+import dev.trivet.state.journals.JournalInvariant;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;

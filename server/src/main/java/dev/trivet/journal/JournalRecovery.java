@@ -3,7 +3,6 @@ package dev.trivet.journal;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.files.Slice;

@@ -7,7 +7,6 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalOperations;

@@ -1,6 +1,5 @@
 package dev.trivet.journal;
 
-import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.proto.journal.JournalCommand;
 import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Command;
@@ -13,7 +12,7 @@ import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import dev.trivet.state.volumes.Mutations;
 import dev.trivet.state.volumes.Sweep;
-import dev.trivet.state.volumes.internal.index.IndexUpdater;
+import dev.trivet.state.volumes.index.IndexUpdater;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;

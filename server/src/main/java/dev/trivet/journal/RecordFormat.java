@@ -3,7 +3,7 @@ package dev.trivet.journal;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import dev.trivet.proto.journal.JournalAppend;
-import dev.trivet.store.internal.checksum.RecordChecksum;
+import dev.trivet.store.RecordChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;

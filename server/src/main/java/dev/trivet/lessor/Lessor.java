@@ -22,7 +22,7 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;

@@ -1,7 +1,7 @@
 package dev.trivet.node;
 
 import dev.trivet.api.frames.FrameHandler;
-import dev.trivet.extents.internal.io.CommitPriority;
+import dev.trivet.extents.io.CommitPriority;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.state.Applied;

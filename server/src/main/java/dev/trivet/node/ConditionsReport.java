@@ -1,6 +1,6 @@
 package dev.trivet.node;
 
-import dev.trivet.internal.BootId;
+import dev.trivet.common.BootId;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.api.NodeConditions;
 import dev.trivet.proto.peer.ObserveNodeResponse;

@@ -12,7 +12,7 @@ import dev.trivet.journal.HolderService;
 import dev.trivet.journal.JournalHolder;
 import dev.trivet.journal.JournalRecovery;
 import dev.trivet.journal.Segments;
-import dev.trivet.journal.internal.NamedExtents;
+import dev.trivet.journal.NamedExtents;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.journal.JournalRecord;

@@ -6,7 +6,7 @@ import dev.trivet.api.ClientApi;
 import dev.trivet.api.port.Served;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
-import dev.trivet.internal.PrivateDirectory;
+import dev.trivet.common.PrivateDirectory;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.node.bootstrap.Bootstrap;
 import dev.trivet.node.bootstrap.BootstrapService;

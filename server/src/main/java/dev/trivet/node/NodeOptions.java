@@ -6,7 +6,6 @@ import dev.trivet.api.metrics.NamedTraffic;
 import dev.trivet.api.port.http.CrossOrigin;
 import dev.trivet.api.s3.S3Options;
 import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.PeerTrust;
 import java.net.InetSocketAddress;

@@ -3,7 +3,6 @@ package dev.trivet.node;
 import com.google.common.collect.Maps;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.s3.S3Options;
-import dev.trivet.node.internal.KeyRetention;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.trivet.peer;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import java.util.function.Supplier;
 

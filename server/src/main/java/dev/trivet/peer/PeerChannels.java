@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.peer.internal.frames.PeerConnections;
+import dev.trivet.peer.frames.PeerConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.Channel;

@@ -1,7 +1,7 @@
 package dev.trivet.peer;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.peer.internal.frames.PeerConnections;
+import dev.trivet.peer.frames.PeerConnections;
 import io.grpc.Channel;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.trivet.peer;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import dev.trivet.peer.internal.frames.FrameConnections;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import dev.trivet.proto.peer.LeasesGrpc;

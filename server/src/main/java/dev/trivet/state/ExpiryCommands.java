@@ -10,15 +10,15 @@ import dev.trivet.state.backup.content.RestoreCleanup;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.internal.standby.StandbyState;
-import dev.trivet.state.internal.standby.StandbyWork;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.keys.Compaction;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.SnapshotSchedules;
 import dev.trivet.state.volumes.Sweep;
 import dev.trivet.state.volumes.Trash;
-import dev.trivet.state.volumes.internal.index.IndexBackfill;
+import dev.trivet.state.volumes.index.IndexBackfill;
 
 /** The leader's commands that expire sessions, tokens and trashed volumes by log time. */
 final class ExpiryCommands {

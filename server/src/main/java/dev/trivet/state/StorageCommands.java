@@ -11,7 +11,7 @@ import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.MountUpdates;
@@ -22,7 +22,7 @@ import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeCommands;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.internal.fencing.FencingRules;
+import dev.trivet.state.volumes.FencingRules;
 import java.util.function.Consumer;
 
 /**

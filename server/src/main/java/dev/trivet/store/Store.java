@@ -3,7 +3,6 @@ package dev.trivet.store;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.store.internal.counts.RowCounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;

@@ -25,7 +25,7 @@ import dev.trivet.node.SpaceLimits;
 import dev.trivet.node.StorageLayer;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.node.internal.KeyRetention;
+import dev.trivet.node.KeyRetention;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;

@@ -17,7 +17,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -15,7 +15,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -4,7 +4,7 @@ import static dev.trivet.cleaner.TestVolume.inline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.ByteRanges;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.erasure.ErasureRecord;
 import dev.trivet.proto.files.Slice;

@@ -34,7 +34,7 @@ import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.internal.index.IndexBackfill;
+import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Frames;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.extents.internal.io.Crc64Nvme;
+import dev.trivet.extents.io.Crc64Nvme;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;

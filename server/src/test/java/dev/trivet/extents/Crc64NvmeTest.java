@@ -3,7 +3,7 @@ package dev.trivet.extents;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.extents.internal.io.Crc64Nvme;
+import dev.trivet.extents.io.Crc64Nvme;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

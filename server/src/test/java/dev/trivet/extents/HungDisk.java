@@ -2,9 +2,9 @@ package dev.trivet.extents;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.api.port.grpc.PortCredentials;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import dev.trivet.peer.PeerServer;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
 import dev.trivet.proto.peer.ExtentWrite;

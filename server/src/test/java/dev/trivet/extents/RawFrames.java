@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Frames;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.Sweeper;
-import dev.trivet.journal.internal.NamedExtents;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;

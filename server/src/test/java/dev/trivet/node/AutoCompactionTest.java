@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.extents.HandStampedLog;
-import dev.trivet.node.internal.KeyRetention;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.log.Command;

@@ -2,7 +2,7 @@ package dev.trivet.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.extents.internal.io.CommitPriority;
+import dev.trivet.extents.io.CommitPriority;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.MutateResult;
 import dev.trivet.proto.log.Outcome;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.HandStampedLog;
-import dev.trivet.extents.internal.io.Inodes;
+import dev.trivet.extents.io.Inodes;
 import dev.trivet.peer.Member;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.alarms.SpaceAlarms;

@@ -3,7 +3,7 @@ package dev.trivet.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.etcd.AuthEnableRequest;

@@ -23,7 +23,7 @@ import dev.trivet.proto.webhooks.WebhookProgress;
 import dev.trivet.proto.webhooks.WebhookRecord;
 import dev.trivet.proto.webhooks.WebhookType;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.internal.webhooks.WebhookRows;
+import dev.trivet.state.webhooks.WebhookRows;
 import dev.trivet.store.Table;
 import java.nio.file.Path;
 import java.util.List;

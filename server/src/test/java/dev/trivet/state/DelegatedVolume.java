@@ -16,7 +16,7 @@ import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.internal.reads.SharedRead;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;

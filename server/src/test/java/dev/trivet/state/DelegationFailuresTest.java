@@ -29,7 +29,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
-import dev.trivet.state.volumes.internal.reads.SharedRead;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;

@@ -27,7 +27,7 @@ import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
-import dev.trivet.state.volumes.internal.reads.SharedRead;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.DelegationTable;
 import dev.trivet.store.Table;
 import java.util.List;

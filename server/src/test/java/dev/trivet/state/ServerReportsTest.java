@@ -2,9 +2,9 @@ package dev.trivet.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.api.internal.services.SurvivalCheck;
-import dev.trivet.proto.internal.services.ServerReport;
-import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.api.services.SurvivalCheck;
+import dev.trivet.proto.services.ServerReport;
+import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.log.Command;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Table;

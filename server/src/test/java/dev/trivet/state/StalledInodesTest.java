@@ -17,7 +17,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.Command;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.volumes.internal.reads.SharedRead;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.Delegations;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

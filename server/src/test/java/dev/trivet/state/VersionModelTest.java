@@ -40,7 +40,7 @@ import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.Uploads;
 import dev.trivet.state.objects.Versions;
 import dev.trivet.state.volumes.SliceMoves;
-import dev.trivet.state.volumes.internal.index.IndexAudit;
+import dev.trivet.state.volumes.index.IndexAudit;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import dev.trivet.testing.Seeds;

@@ -1,6 +1,6 @@
 package dev.trivet.chaos.environment;
 
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.testcontainers.internal.NodeAddress;
 import dev.trivet.testcontainers.internal.NodeContainer;
 import dev.trivet.testcontainers.internal.Nodes;

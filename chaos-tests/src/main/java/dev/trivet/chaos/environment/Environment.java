@@ -1,6 +1,6 @@
 package dev.trivet.chaos.environment;
 
-import dev.trivet.internal.CheckedJvms;
+import dev.trivet.common.CheckedJvms;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -9,12 +9,12 @@ import dev.trivet.chaos.schedule.Schedules;
 import dev.trivet.chaos.schedule.Schedules.Result;
 import dev.trivet.chaos.schedule.Schedules.Schedule;
 import dev.trivet.chaos.schedule.mounts.Scenario;
-import dev.trivet.files.internal.changes.Changes;
-import dev.trivet.files.internal.changes.StoredFiles;
-import dev.trivet.files.internal.content.OpenFile;
-import dev.trivet.files.internal.feed.ChangeFollower;
+import dev.trivet.files.changes.Changes;
+import dev.trivet.files.changes.StoredFiles;
+import dev.trivet.files.content.OpenFile;
+import dev.trivet.files.feed.ChangeFollower;
 import dev.trivet.proto.files.OperationResult;
-import dev.trivet.proto.internal.sessions.LocksRequest;
+import dev.trivet.proto.sessions.LocksRequest;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.LockEpoch;
 import java.io.IOException;
@@ -103,7 +103,7 @@ final class ThreadBugsTest {
   @Test
   @Tag("long")
   void aGrantBeforeTheLastReportIsFound() throws Exception {
-    String locks = "dev.trivet.lessor.internal.locks.VolumeLocks";
+    String locks = "dev.trivet.filelocks.VolumeLocks";
     Edit early =
         Edit.call(
             locks,
@@ -125,7 +125,7 @@ final class ThreadBugsTest {
   void anUnlockThatOvertakesItsWriteIsFound() throws Exception {
     Edit unflushed =
         Edit.instead(
-            "dev.trivet.files.internal.locks.ClusterLocks",
+            "dev.trivet.files.locks.ClusterLocks",
             "flushQuietly()V",
             CodeBuilder::return_);
 
@@ -139,7 +139,7 @@ final class ThreadBugsTest {
   void anUnlockThatOvertakesItsWriteAtADeposedLeaderIsFound() throws Exception {
     Edit unnamed =
         Edit.call(
-            "dev.trivet.files.internal.locks.MemoryLocks",
+            "dev.trivet.files.locks.MemoryLocks",
             "request(%s)%s"
                 .formatted(
                     LockEpoch.class.descriptorString(),

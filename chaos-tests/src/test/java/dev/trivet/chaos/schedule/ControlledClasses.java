@@ -6,7 +6,7 @@ import static java.lang.classfile.ClassFile.ACC_VOLATILE;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.chaos.schedule.mounts.Scenario;
 import dev.trivet.client.internal.session.SessionConnection;
-import dev.trivet.files.internal.VolumeFiles;
+import dev.trivet.files.VolumeFiles;
 import java.io.IOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;

@@ -3,7 +3,7 @@ package dev.trivet.chaos.schedule;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.chaos.schedule.mounts.Scenario;
-import dev.trivet.files.internal.threads.LockOrder;
+import dev.trivet.files.threads.LockOrder;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.trivet.mount;
 
-import dev.trivet.internal.jvm.NativeCrypto;
-import dev.trivet.mount.internal.process.MountOrders;
-import dev.trivet.mount.internal.process.ParentLink;
+import dev.trivet.jvm.NativeCrypto;
+import dev.trivet.mount.process.MountOrders;
+import dev.trivet.mount.process.ParentLink;
 import dev.trivet.mount.kernel.MountOptions;
 import java.nio.file.Path;
 

@@ -1,7 +1,7 @@
 package dev.trivet.mount;
 
-import dev.trivet.files.internal.MountState;
-import dev.trivet.files.internal.content.WriteMemory;
+import dev.trivet.files.MountState;
+import dev.trivet.files.content.WriteMemory;
 
 /** Limits the memory of unstored data across all mounts that share this budget. Thread-safe. */
 public final class WriteBudget {

@@ -2,8 +2,8 @@
  * Mounts a volume as a directory of this machine.
  *
  * <p>Start at {@link dev.trivet.mount.VolumeMount}. It joins the file system of {@code
- * dev.trivet.files.internal} to the {@link dev.trivet.mount.kernel kernel}, whose requests {@code
- * dev.trivet.mount.internal.requests} decodes. On a shared volume, {@code dev.trivet.mount.shared}
+ * dev.trivet.files} to the {@link dev.trivet.mount.kernel kernel}, whose requests {@code
+ * dev.trivet.mount.requests} decodes. On a shared volume, {@code dev.trivet.mount.shared}
  * keeps the kernel's caches coherent.
  *
  * <p>During an outage calls wait without a limit, and so they do while it is unknown whether the

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.mount.internal.requests.VolumeFileSystem;
+import dev.trivet.mount.requests.VolumeFileSystem;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

@@ -1,6 +1,6 @@
 package dev.trivet.mount;
 
-import dev.trivet.mount.internal.host.MountPrivileges;
+import dev.trivet.mount.host.MountPrivileges;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.session.VolumeSession;
+import dev.trivet.files.session.VolumeSession;
 import dev.trivet.proto.api.RenewSessionRequest;
 import dev.trivet.proto.api.SessionResponse;
 import io.grpc.Status;

@@ -14,7 +14,7 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;

@@ -16,7 +16,7 @@ import dev.trivet.proto.etcd.AlarmRequest;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
-import dev.trivet.proto.standby.internal.StandbyStep;
+import dev.trivet.proto.standby.StandbyStep;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

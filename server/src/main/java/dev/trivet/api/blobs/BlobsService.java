@@ -42,7 +42,7 @@ import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.state.volumes.internal.index.SpaceTotals;
+import dev.trivet.state.volumes.index.SpaceTotals;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import io.grpc.stub.StreamObserver;

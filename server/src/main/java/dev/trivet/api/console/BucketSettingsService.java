@@ -6,7 +6,7 @@ import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.PolicyContext;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.api.internal.webhooks.EventRules;
+import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.api.s3.buckets.LifecycleRules;
 import dev.trivet.api.s3.errors.S3Exception;
 import dev.trivet.api.s3.policy.AccessRequest;

@@ -8,7 +8,7 @@ import dev.trivet.proto.api.ObjectsGrpc;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.LeaseGrpc;
-import dev.trivet.proto.internal.transfers.TransfersGrpc;
+import dev.trivet.proto.transfers.TransfersGrpc;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.RequestId;
 import dev.trivet.proto.volumes.VolumeSnapshotsGrpc;

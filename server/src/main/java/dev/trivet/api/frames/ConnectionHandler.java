@@ -1,6 +1,6 @@
 package dev.trivet.api.frames;
 
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.trivet.api.frames;
 
 import dev.trivet.api.auth.ConnectionCaller;
-import dev.trivet.peer.internal.frames.FrameBuffer;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameBuffer;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.Attributes;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;

@@ -7,7 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.frames.Frames;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import dev.trivet.store.StoreException;
 import io.grpc.Attributes;
 import java.nio.BufferUnderflowException;

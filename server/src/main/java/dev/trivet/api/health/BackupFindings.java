@@ -3,7 +3,7 @@ package dev.trivet.api.health;
 import static dev.trivet.api.health.Findings.age;
 import static dev.trivet.api.health.Findings.warning;
 
-import dev.trivet.internal.BackupTimes;
+import dev.trivet.common.BackupTimes;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupSchedule;

@@ -1,6 +1,6 @@
 package dev.trivet.api.health;
 
-import dev.trivet.extents.internal.io.Inodes;
+import dev.trivet.extents.io.Inodes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.console.Finding;

@@ -2,10 +2,10 @@ package dev.trivet.api.health;
 
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
-import dev.trivet.proto.internal.services.Cause;
-import dev.trivet.proto.internal.services.ServiceCheck;
-import dev.trivet.proto.internal.services.ServicesCheck;
-import dev.trivet.proto.internal.services.SwarmServer;
+import dev.trivet.proto.services.Cause;
+import dev.trivet.proto.services.ServiceCheck;
+import dev.trivet.proto.services.ServicesCheck;
+import dev.trivet.proto.services.SwarmServer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.trivet.api.health;
 
-import dev.trivet.internal.BackupTimes;
+import dev.trivet.common.BackupTimes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
-import dev.trivet.proto.standby.internal.FollowerReport;
-import dev.trivet.proto.standby.internal.StandbyStatus;
+import dev.trivet.proto.standby.FollowerReport;
+import dev.trivet.proto.standby.StandbyStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,14 @@
 package dev.trivet.api.health;
 
-import dev.trivet.api.internal.services.SurvivalCheck;
+import dev.trivet.api.services.SurvivalCheck;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Finding.Kind;
-import dev.trivet.proto.internal.services.ServicesCheck;
+import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.internal.standby.StandbyState;
-import dev.trivet.state.internal.webhooks.WebhookRows;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.webhooks.WebhookRows;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;

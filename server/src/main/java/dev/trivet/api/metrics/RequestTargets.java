@@ -22,7 +22,7 @@ import dev.trivet.proto.blobs.DeleteObjects;
 import dev.trivet.proto.blobs.ListRequest;
 import dev.trivet.proto.blobs.ObjectName;
 import dev.trivet.proto.blobs.UploadName;
-import dev.trivet.proto.internal.sessions.LocksRequest;
+import dev.trivet.proto.sessions.LocksRequest;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.ReadSharedRequest;

@@ -2,7 +2,7 @@ package dev.trivet.api.monitor;
 
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.etcd.MaintenanceService;
-import dev.trivet.internal.BackupTimes;
+import dev.trivet.common.BackupTimes;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.Member;
@@ -13,7 +13,7 @@ import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;

@@ -11,7 +11,7 @@ import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.ResponseBackpressure;
 import dev.trivet.peer.NetworkLoops;
-import dev.trivet.peer.internal.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.KVGrpc;

@@ -3,7 +3,7 @@ package dev.trivet.api.port;
 import dev.trivet.api.port.http.CrossOrigin;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.port.http.StreamingHttpHandler;
-import dev.trivet.peer.internal.frames.FrameService;
+import dev.trivet.peer.frames.FrameService;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.trivet.api.volumes;
 
-import dev.trivet.posix.internal.HeldKeys;
+import dev.trivet.posix.HeldKeys;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountStatus;

@@ -4,7 +4,7 @@ import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.journal.internal.NamedExtents;
+import dev.trivet.journal.NamedExtents;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Slice;

@@ -9,7 +9,7 @@ import dev.trivet.proto.sharing.PartlySeen;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.internal.reads.SharedRead;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockEpochs;
 import dev.trivet.store.Rows;

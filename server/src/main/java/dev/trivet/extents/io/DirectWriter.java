@@ -1,6 +1,6 @@
 package dev.trivet.extents.io;
 
-import dev.trivet.peer.internal.frames.BufferQuota;
+import dev.trivet.peer.frames.BufferQuota;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -22,7 +22,7 @@ import dev.trivet.state.backup.LostNumbers;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.internal.standby.StandbyState;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;

@@ -6,7 +6,7 @@ import com.google.common.base.Throwables;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.store.Folders;
-import dev.trivet.store.internal.checksum.RecordChecksum;
+import dev.trivet.store.RecordChecksum;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

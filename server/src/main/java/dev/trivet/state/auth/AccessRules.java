@@ -2,7 +2,7 @@ package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.DriverRole;
+import dev.trivet.common.DriverRole;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.RoleRecord;

@@ -3,7 +3,7 @@ package dev.trivet.state.auth;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.etcd.AuthRoleGrantPermissionRequest;
 import dev.trivet.proto.etcd.AuthRoleRevokePermissionRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;

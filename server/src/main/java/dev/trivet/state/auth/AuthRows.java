@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.etcd.Role;
 import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.TokenRecord;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.internal.staging.StagedRows;
+import dev.trivet.state.staging.StagedRows;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;

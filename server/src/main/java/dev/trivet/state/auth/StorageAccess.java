@@ -1,8 +1,8 @@
 package dev.trivet.state.auth;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.DriverRole;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.DriverRole;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;

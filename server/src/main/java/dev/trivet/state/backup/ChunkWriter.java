@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.proto.backup.ExportedChunk;
 import dev.trivet.proto.backup.RowChunk;
-import dev.trivet.proto.backup.internal.RangeStep;
+import dev.trivet.proto.repository.RangeStep;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;

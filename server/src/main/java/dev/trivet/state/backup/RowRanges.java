@@ -1,7 +1,7 @@
 package dev.trivet.state.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.proto.backup.internal.ChangeMark;
+import dev.trivet.proto.repository.ChangeMark;
 import dev.trivet.store.ChangeTracker;
 import dev.trivet.store.Table;
 import java.util.Set;

@@ -12,7 +12,6 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.journals.internal.JournalInvariant;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;

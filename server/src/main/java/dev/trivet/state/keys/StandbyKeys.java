@@ -1,6 +1,6 @@
 package dev.trivet.state.keys;
 
-import dev.trivet.state.internal.staging.StagedRows;
+import dev.trivet.state.staging.StagedRows;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;

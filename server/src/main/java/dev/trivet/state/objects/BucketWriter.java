@@ -13,7 +13,7 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.internal.webhooks.ObjectEvent;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;

@@ -16,7 +16,7 @@ import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.internal.webhooks.ObjectEvent;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
 import java.util.ArrayList;

@@ -23,7 +23,7 @@ import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.internal.webhooks.ObjectEvent;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Rows;
 import java.util.HexFormat;
 import java.util.List;

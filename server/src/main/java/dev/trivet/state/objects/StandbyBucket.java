@@ -10,7 +10,7 @@ import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.RestoredIds;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.internal.staging.RowSink;
+import dev.trivet.state.staging.RowSink;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Table;
 import java.util.Arrays;

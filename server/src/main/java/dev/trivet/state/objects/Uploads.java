@@ -16,7 +16,7 @@ import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.internal.webhooks.ObjectEvent;
+import dev.trivet.state.webhooks.ObjectEvent;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package dev.trivet.state.volumes;
 
-import static dev.trivet.posix.internal.DelegationRules.MAX_AT_ONCE;
+import static dev.trivet.posix.DelegationRules.MAX_AT_ONCE;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.posix.Modes;
-import dev.trivet.posix.internal.DelegationRules;
+import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.OfferInodes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;

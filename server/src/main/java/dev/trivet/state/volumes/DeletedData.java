@@ -1,12 +1,12 @@
 package dev.trivet.state.volumes;
 
-import dev.trivet.internal.ByteRanges;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.state.volumes.internal.index.SliceKey;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SliceKey;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,6 @@ import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.leases.DueTable;
-import dev.trivet.state.volumes.internal.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,6 @@ import dev.trivet.proto.sharing.Mount;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.VolumeMounts;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.volumes.internal.fencing.FencingRules;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import dev.trivet.state.volumes.sharing.LockTable;
 import dev.trivet.state.volumes.sharing.MountTable;

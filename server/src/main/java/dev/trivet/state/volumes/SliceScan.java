@@ -2,7 +2,7 @@ package dev.trivet.state.volumes;
 
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.state.volumes.internal.index.SliceKey;
+import dev.trivet.state.volumes.index.SliceKey;
 import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;

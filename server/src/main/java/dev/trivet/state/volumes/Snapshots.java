@@ -7,7 +7,7 @@ import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
-import dev.trivet.state.volumes.internal.index.SpaceIndex;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Rows;
 import java.util.List;

@@ -22,7 +22,6 @@ import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.volumes.internal.claims.Claims;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Table;
 import java.util.List;

@@ -31,7 +31,7 @@ import dev.trivet.proto.etcd.WatchCreateRequest;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
-import dev.trivet.proto.internal.sessions.MountSessionsGrpc;
+import dev.trivet.proto.sessions.MountSessionsGrpc;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -3,14 +3,14 @@ package dev.trivet.api.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.health.ClusterVerdict.Alarms;
-import dev.trivet.internal.BackupTimes;
+import dev.trivet.common.BackupTimes;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.DutyStatus;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
-import dev.trivet.proto.standby.internal.StandbyStatus;
+import dev.trivet.proto.standby.StandbyStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

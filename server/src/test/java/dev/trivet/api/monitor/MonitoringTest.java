@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.TestUsers;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.GetAttributesRequest;

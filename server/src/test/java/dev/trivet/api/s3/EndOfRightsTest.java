@@ -22,7 +22,7 @@ import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.ElectionGrpc;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.WatchGrpc;
-import dev.trivet.proto.internal.transfers.TransfersGrpc;
+import dev.trivet.proto.transfers.TransfersGrpc;
 import dev.trivet.proto.webhooks.WebhooksGrpc;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;

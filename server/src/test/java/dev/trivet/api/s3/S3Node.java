@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.trivet.Ports;
 import dev.trivet.api.TestUsers;
 import dev.trivet.api.port.Served;
-import dev.trivet.internal.StorageRoles;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.TestUsers;
-import dev.trivet.api.internal.webhooks.WebhookReceiver;
+import dev.trivet.api.webhooks.WebhookReceiver;
 import dev.trivet.proto.webhooks.BucketEventRules;
 import dev.trivet.proto.webhooks.ListWebhooksRequest;
 import dev.trivet.proto.webhooks.SetWebhookRequest;

@@ -6,8 +6,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.trivet.peer.internal.frames.BufferQuota;
-import dev.trivet.peer.internal.frames.FrameBuffer;
+import dev.trivet.peer.frames.BufferQuota;
+import dev.trivet.peer.frames.FrameBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

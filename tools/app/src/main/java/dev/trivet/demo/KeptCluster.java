@@ -1,7 +1,7 @@
 package dev.trivet.demo;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.PrivateDirectory;
+import dev.trivet.common.PrivateDirectory;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.nio.file.Files;

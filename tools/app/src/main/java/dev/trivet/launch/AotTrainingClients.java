@@ -11,7 +11,7 @@ import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.jvm.NativeCrypto;
+import dev.trivet.jvm.NativeCrypto;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.etcd.RangeRequest;
@@ -113,7 +113,7 @@ public final class AotTrainingClients {
    * @param endpoints the nodes' client addresses, host:port
    */
   private static void runMixedLoad(long seconds, List<String> endpoints) throws Exception {
-    var _ = Cli.commandLine().getUsageMessage();
+    var _ = Main.all().getUsageMessage();
     commands(endpoints);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         TrivetClient client = TrivetClient.connect(endpoints)) {

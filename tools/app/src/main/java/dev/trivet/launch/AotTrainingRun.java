@@ -1,7 +1,7 @@
 package dev.trivet.launch;
 
 import dev.trivet.cli.Cli;
-import dev.trivet.internal.jvm.NativeCrypto;
+import dev.trivet.jvm.NativeCrypto;
 import dev.trivet.local.FreePorts;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.node.Node;
@@ -12,8 +12,8 @@ import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsFiles;
 import dev.trivet.store.Folders;
-import dev.trivet.swarm.pki.CertificateAuthority;
-import dev.trivet.swarm.pki.CertificateAuthority.Issued;
+import dev.trivet.installer.pki.CertificateAuthority;
+import dev.trivet.installer.pki.CertificateAuthority.Issued;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

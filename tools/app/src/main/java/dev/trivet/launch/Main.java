@@ -1,9 +1,10 @@
 package dev.trivet.launch;
 
+import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.cli.Cli;
 import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.demo.DemoCommand;
-import dev.trivet.internal.jvm.NativeCrypto;
+import dev.trivet.jvm.NativeCrypto;
 import dev.trivet.logs.LogProvider;
 import dev.trivet.store.NativeLibrary;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ public final class Main {
 
   static CommandLine commandLineFor(String... arguments) {
     String name = Cli.commandName(arguments);
-    Object named = name.equals("swarm") ? new SwarmCommand() : Cli.standaloneCommand(name);
+    Object named = switch (name) { case "swarm" -> new SwarmCommand(); case "bench" -> new BenchCommand(); default -> Cli.standaloneCommand(name); };
     CommandLine commands =
         named == null
             ? Cli.commandLineFor(ownCommands(), arguments)
@@ -79,6 +80,7 @@ public final class Main {
     List<Object> own = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
     own.addAll(LauncherCommands.all());
     own.add(new SwarmCommand());
+    own.add(new BenchCommand());
     return own;
   }
 

@@ -1,6 +1,6 @@
 package dev.trivet.launch;
 
-import dev.trivet.cli.auth.internal.NewPassword;
+import dev.trivet.cli.auth.NewPassword;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;

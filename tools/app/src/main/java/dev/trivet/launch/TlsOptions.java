@@ -4,7 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsFiles;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.trivet.local;
 
-import dev.trivet.internal.CheckedJvms;
-import dev.trivet.internal.jvm.QuickCompiler;
+import dev.trivet.common.CheckedJvms;
+import dev.trivet.jvm.QuickCompiler;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.trivet.local;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.mount.internal.host.MountPrivileges;
+import dev.trivet.mount.host.MountPrivileges;
 import dev.trivet.mount.kernel.Mounts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.trivet.launch;
 
-import dev.trivet.cli.internal.help.CommandGroup;
-import dev.trivet.cli.internal.help.OptionNames;
+import dev.trivet.cli.output.CommandGroup;
+import dev.trivet.cli.output.OptionNames;
 import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.node.internal.KeyRetention;
+import dev.trivet.node.KeyRetention;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

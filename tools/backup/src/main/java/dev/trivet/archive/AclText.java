@@ -3,7 +3,7 @@ package dev.trivet.archive;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.files.posix.PosixAcl;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

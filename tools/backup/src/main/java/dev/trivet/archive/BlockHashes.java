@@ -3,7 +3,7 @@ package dev.trivet.archive;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.archive.ArchiveEntry.Range;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.PunchHole;

@@ -8,7 +8,7 @@ import com.google.common.io.CountingInputStream;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.Modes;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

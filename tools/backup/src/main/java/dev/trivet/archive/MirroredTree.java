@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.files.Attributes;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.files.posix.PosixAcl;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;

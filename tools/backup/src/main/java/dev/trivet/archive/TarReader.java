@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;

@@ -3,7 +3,7 @@ package dev.trivet.archive;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.trivet.archive.ArchiveEntry.Range;
-import dev.trivet.mount.posix.PosixAcl;
+import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;

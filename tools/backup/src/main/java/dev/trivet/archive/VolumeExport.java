@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.cli.ArchiveSummary;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.ArchiveSummary;

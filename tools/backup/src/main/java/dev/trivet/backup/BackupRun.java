@@ -1,6 +1,6 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Workers;
 import dev.trivet.errors.TrivetException;

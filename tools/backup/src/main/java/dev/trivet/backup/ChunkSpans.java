@@ -2,8 +2,8 @@ package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.transfer.ChunkReader;
-import dev.trivet.localio.internal.ScratchFile;
+import dev.trivet.backup.transfer.ChunkReader;
+import dev.trivet.localio.ScratchFile;
 import dev.trivet.proto.backup.MetadataFile;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

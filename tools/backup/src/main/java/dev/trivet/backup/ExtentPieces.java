@@ -1,7 +1,7 @@
 package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.Salvaged;
+import dev.trivet.backup.format.Salvaged;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.errors.ErrorCode;

@@ -2,10 +2,10 @@ package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.ByteRanges;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.common.ByteRanges;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.ExtentExcerpt;
 import dev.trivet.proto.backup.ExtentRanges;
 import dev.trivet.proto.backup.ExtentSize;

@@ -1,7 +1,7 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.internal.transfer.BackupCalls;
-import dev.trivet.backup.internal.transfer.RepositorySite;
+import dev.trivet.backup.transfer.BackupCalls;
+import dev.trivet.backup.transfer.RepositorySite;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;

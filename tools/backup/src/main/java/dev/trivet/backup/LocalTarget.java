@@ -7,7 +7,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.files.Attributes;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,9 +1,9 @@
 package dev.trivet.backup;
 
 import com.google.common.collect.Iterables;
-import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.repository.Sections;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.Section;

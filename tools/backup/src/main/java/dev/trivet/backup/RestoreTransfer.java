@@ -2,10 +2,10 @@ package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
-import dev.trivet.backup.internal.ContentReader;
-import dev.trivet.backup.internal.SavedIndex;
-import dev.trivet.backup.internal.SavedSection;
-import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.format.ContentReader;
+import dev.trivet.backup.format.SavedIndex;
+import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.client.TrivetClient;

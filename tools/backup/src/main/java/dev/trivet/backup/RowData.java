@@ -1,7 +1,7 @@
 package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.SavedObject;

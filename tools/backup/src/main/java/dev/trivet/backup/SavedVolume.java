@@ -3,10 +3,10 @@ package dev.trivet.backup;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.internal.ByteRanges;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.common.ByteRanges;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.ExtentSize;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import dev.trivet.archive.FileSession;
 import dev.trivet.archive.ImportBatch;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Link;
 import dev.trivet.proto.files.MakeNode;

@@ -3,7 +3,7 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.transfer.ChunkReader;
+import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.proto.backup.MetadataFile;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

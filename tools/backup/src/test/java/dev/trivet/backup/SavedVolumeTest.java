@@ -3,8 +3,8 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.transfer.ChunkReader;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.backup.transfer.ChunkReader;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RowChunk;

@@ -11,14 +11,13 @@ import dev.trivet.cli.auth.AuthCommand;
 import dev.trivet.cli.auth.RoleCommand;
 import dev.trivet.cli.auth.UserCommand;
 import dev.trivet.cli.backup.BackupCommand;
-import dev.trivet.cli.bench.BenchCommand;
-import dev.trivet.cli.blob.BlobCommand;
+import dev.trivet.cli.objects.BlobCommand;
 import dev.trivet.cli.coordination.ElectCommand;
 import dev.trivet.cli.coordination.LeaseCommand;
 import dev.trivet.cli.coordination.LockCommand;
-import dev.trivet.cli.internal.buckets.BucketCommand;
-import dev.trivet.cli.internal.standby.StandbyCommand;
-import dev.trivet.cli.internal.webhooks.WebhooksCommand;
+import dev.trivet.cli.objects.BucketCommand;
+import dev.trivet.cli.backup.StandbyCommand;
+import dev.trivet.cli.webhooks.WebhooksCommand;
 import dev.trivet.cli.kv.CompactCommand;
 import dev.trivet.cli.kv.DelCommand;
 import dev.trivet.cli.kv.GetCommand;
@@ -36,8 +35,8 @@ import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
 import dev.trivet.cli.volume.VolumePluginCommand;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.settings.ArgumentFiles;
-import dev.trivet.settings.Settings;
+import dev.trivet.cli.settings.ArgumentFiles;
+import dev.trivet.cli.settings.Settings;
 import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +89,6 @@ public final class Cli {
           "doctor",
           "volume-plugin",
           "csi",
-          "bench",
           "completion",
           "version");
 
@@ -199,7 +197,6 @@ public final class Cli {
       case "doctor" -> new DoctorCommand();
       case "volume-plugin" -> new VolumePluginCommand();
       case "csi" -> new CsiCommand();
-      case "bench" -> new BenchCommand();
       case "completion" -> new CompletionCommand();
       case "version" -> new VersionCommand();
       default -> null;

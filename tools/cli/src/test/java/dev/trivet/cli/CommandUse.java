@@ -1,5 +1,6 @@
 package dev.trivet.cli;
 
+import java.util.function.Supplier;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
@@ -10,6 +11,16 @@ import java.util.Map;
 public final class CommandUse {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
+  private final Supplier<List<?>> moreCommands;
+
+  public CommandUse() {
+    this(List::of);
+  }
+
+  /** With the commands of another module. */
+  public CommandUse(Supplier<List<?>> moreCommands) {
+    this.moreCommands = moreCommands;
+  }
 
   /** The exit code. */
   public int run(String... arguments) {
@@ -35,7 +46,7 @@ public final class CommandUse {
 
   private int run(PrintWriter to, Map<String, String> environment, String... arguments) {
     return Cli.execute(
-        Cli.commandLineFor(arguments).setOut(to).setErr(new PrintWriter(err)),
+        Cli.commandLineFor(moreCommands.get(), arguments).setOut(to).setErr(new PrintWriter(err)),
         arguments,
         environment,
         Cli::commandLine);

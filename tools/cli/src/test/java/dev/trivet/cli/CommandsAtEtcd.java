@@ -39,9 +39,14 @@ abstract class CommandsAtEtcd {
     }
   }
 
+  /** The commands of other modules that the tests need. */
+  List<?> moreCommands() {
+    return List.of();
+  }
+
   /** The command line as it is, without an endpoint. */
   final CommandLine commandLine() {
-    return Cli.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+    return Cli.commandLineFor(moreCommands()).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
   }
 
   /** Runs a command at the etcd; returns its exit code. */

@@ -179,9 +179,7 @@ final class TypedInputTest {
   @CsvSource({
     "lock x --ttl 1m --wait 1h",
     "elect x --ttl 1m --wait 1h",
-    "lease keep-alive 1 --seconds 2m",
-    "bench churn --seconds 1m --warmup 500ms --compact-every 1m --progress-every 5s"
-        + " --sample-every 2s"
+    "lease keep-alive 1 --seconds 2m"
   })
   void everyOptionInSecondsTakesADuration(String line) {
     assertThat(Cli.commandLine().parseArgs((line + " --help").split(" ", -1)).errors()).isEmpty();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.schedule.Run;
 import dev.trivet.chaos.schedule.mounts.MemorySession.Protocol;
-import dev.trivet.files.internal.locks.FileLocks;
-import dev.trivet.files.internal.locks.ProcessLock;
+import dev.trivet.files.locks.FileLocks;
+import dev.trivet.files.locks.ProcessLock;
 import dev.trivet.proto.sharing.LockRange;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.files.internal.holders.HolderNetwork;
+import dev.trivet.files.holders.HolderNetwork;
 import dev.trivet.journal.JournalReplay;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;

@@ -11,7 +11,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.files.Operation;
-import dev.trivet.proto.internal.sessions.LocksRequest;
+import dev.trivet.proto.sessions.LocksRequest;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;

@@ -3,7 +3,7 @@ package dev.trivet.mount.kernel;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
-import dev.trivet.files.internal.callers.Caller;
+import dev.trivet.files.callers.Caller;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -4,8 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.Errno;
-import dev.trivet.files.internal.callers.Caller;
-import dev.trivet.mount.memory.Budget;
+import dev.trivet.files.callers.Caller;
+import dev.trivet.files.memory.Budget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

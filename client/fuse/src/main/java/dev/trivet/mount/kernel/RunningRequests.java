@@ -5,7 +5,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.LongMath;
 import dev.trivet.errors.Errno;
-import dev.trivet.files.internal.callers.Caller;
+import dev.trivet.files.callers.Caller;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.trivet.mount.posix;
 
-import dev.trivet.mount.cache.Inode;
+import dev.trivet.files.cache.Inode;
 import dev.trivet.mount.kernel.Stat;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;

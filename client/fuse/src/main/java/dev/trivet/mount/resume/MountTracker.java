@@ -1,6 +1,6 @@
 package dev.trivet.mount.resume;
 
-import dev.trivet.mount.internal.caches.KernelListings;
+import dev.trivet.mount.caches.KernelListings;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.ResumeFile.Flag;

@@ -1,7 +1,7 @@
 package dev.trivet.mount.shared;
 
-import dev.trivet.files.internal.VolumeFiles;
-import dev.trivet.mount.cache.InodeSet;
+import dev.trivet.files.VolumeFiles;
+import dev.trivet.files.cache.InodeSet;
 import java.util.List;
 
 /**

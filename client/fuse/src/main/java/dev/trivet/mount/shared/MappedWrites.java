@@ -3,8 +3,8 @@ package dev.trivet.mount.shared;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.files.internal.content.OpenFile;
-import dev.trivet.files.internal.content.OpenFiles;
+import dev.trivet.files.content.OpenFile;
+import dev.trivet.files.content.OpenFiles;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;

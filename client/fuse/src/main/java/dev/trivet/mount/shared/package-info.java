@@ -3,7 +3,7 @@
  *
  * <p>Start at {@link dev.trivet.mount.shared.SharedMount}, which passes their changes from the file
  * system to {@link dev.trivet.mount.shared.KernelPages}. The protocol among the mounts is in {@link
- * dev.trivet.files.internal.sharing}.
+ * dev.trivet.files.sharing}.
  */
 @NullMarked
 package dev.trivet.mount.shared;

@@ -3,7 +3,7 @@ package dev.trivet.nio.internal;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import dev.trivet.mount.cache.DirectoryName;
+import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.nio.internal.vfs.Watches;
 import java.io.IOException;

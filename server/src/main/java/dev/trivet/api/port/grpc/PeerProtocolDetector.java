@@ -1,6 +1,6 @@
 package dev.trivet.api.port.grpc;
 
-import dev.trivet.peer.internal.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameConnections;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;

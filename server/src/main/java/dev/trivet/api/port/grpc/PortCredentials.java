@@ -2,7 +2,7 @@ package dev.trivet.api.port.grpc;
 
 import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.peer.PeerTrust;
-import dev.trivet.peer.internal.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.ServerCredentials;

@@ -4,7 +4,7 @@ import dev.trivet.api.port.http.HttpConnections;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.api.port.limits.OutboundLimits;
 import dev.trivet.frames.Frames;
-import dev.trivet.peer.internal.frames.FrameConnections;
+import dev.trivet.peer.frames.FrameConnections;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;

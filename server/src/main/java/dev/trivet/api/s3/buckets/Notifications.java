@@ -1,7 +1,7 @@
 package dev.trivet.api.s3.buckets;
 
 import dev.trivet.api.blobs.ObjectWriter;
-import dev.trivet.api.internal.webhooks.EventRules;
+import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.policy.S3Action;

@@ -1,11 +1,11 @@
 package dev.trivet.state.backup.content;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.internal.ByteRanges;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.Section;
-import dev.trivet.proto.backup.internal.ChangeMark;
+import dev.trivet.proto.repository.ChangeMark;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.snapshot.SnapshotEnd;

@@ -2,7 +2,7 @@ package dev.trivet.state.volumes.sharing;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.posix.internal.DelegationRules;
+import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.sharing.MountOrBuilder;
 import dev.trivet.proto.sharing.Ownership;

@@ -1,6 +1,6 @@
 package dev.trivet.state.volumes.sharing;
 
-import dev.trivet.posix.internal.LockRanges;
+import dev.trivet.posix.LockRanges;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.FileLocks;
 import dev.trivet.proto.sharing.LockRange;

@@ -3,7 +3,7 @@ package dev.trivet.backup.repository;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

@@ -2,10 +2,10 @@ package dev.trivet.backup.repository;
 
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.Salvaged;
-import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.backup.format.Salvaged;
+import dev.trivet.backup.format.SavedSection;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.SectionIndex;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.ContentWriter;
-import dev.trivet.internal.ByteRanges;
-import dev.trivet.proto.backup.internal.Recipe;
+import dev.trivet.backup.format.ContentWriter;
+import dev.trivet.common.ByteRanges;
+import dev.trivet.proto.repository.Recipe;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

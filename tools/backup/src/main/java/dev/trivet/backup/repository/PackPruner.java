@@ -4,7 +4,7 @@ import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.PruneReport;
 import java.time.Duration;
 import java.util.ArrayList;

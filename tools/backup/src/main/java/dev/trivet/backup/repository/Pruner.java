@@ -3,7 +3,7 @@ package dev.trivet.backup.repository;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.PruneReport;
 import java.util.List;

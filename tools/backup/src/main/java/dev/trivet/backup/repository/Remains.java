@@ -1,10 +1,10 @@
 package dev.trivet.backup.repository;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.backup.internal.Salvaged;
+import dev.trivet.backup.format.Salvaged;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.internal.ByteRanges;
-import dev.trivet.proto.backup.internal.Recipe;
+import dev.trivet.common.ByteRanges;
+import dev.trivet.proto.repository.Recipe;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

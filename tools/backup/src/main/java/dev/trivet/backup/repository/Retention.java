@@ -1,6 +1,6 @@
 package dev.trivet.backup.repository;
 
-import dev.trivet.backup.internal.BackupOrder;
+import dev.trivet.backup.format.BackupOrder;
 import dev.trivet.proto.backup.BackupSummary;
 import java.time.DayOfWeek;
 import java.time.Instant;

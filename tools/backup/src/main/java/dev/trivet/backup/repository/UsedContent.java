@@ -1,11 +1,11 @@
 package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.SavedSection;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.backup.format.SavedSection;
+import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.SectionIndex;
-import dev.trivet.proto.backup.internal.Recipe;
+import dev.trivet.proto.repository.Recipe;
 import java.util.List;
 
 /** The copies that the remaining backups of a prune need. Lookups are thread-safe. */

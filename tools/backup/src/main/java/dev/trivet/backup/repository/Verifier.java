@@ -1,7 +1,7 @@
 package dev.trivet.backup.repository;
 
-import dev.trivet.backup.internal.SavedIndex;
-import dev.trivet.backup.internal.SavedSection;
+import dev.trivet.backup.format.SavedIndex;
+import dev.trivet.backup.format.SavedSection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.BackupSummary;

@@ -2,16 +2,11 @@ package dev.trivet.backup.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.internal.Retries;
-import dev.trivet.backup.internal.s3.S3Rejection;
-import dev.trivet.backup.internal.s3.S3Request;
-import dev.trivet.backup.internal.s3.S3Response;
-import dev.trivet.backup.internal.s3.S3Transport;
-import dev.trivet.backup.internal.s3.S3Xml;
+import dev.trivet.backup.format.Retries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.PlainMessages;
-import dev.trivet.localio.internal.DiskMap;
+import dev.trivet.localio.DiskMap;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;

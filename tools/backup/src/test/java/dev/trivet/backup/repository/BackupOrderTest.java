@@ -2,7 +2,7 @@ package dev.trivet.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.backup.internal.BackupOrder;
+import dev.trivet.backup.format.BackupOrder;
 import dev.trivet.proto.backup.BackupSummary;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;

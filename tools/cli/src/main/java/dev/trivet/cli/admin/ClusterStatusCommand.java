@@ -1,6 +1,6 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.internal.standby.StandbyCommand;
+import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.cli.output.Output;

@@ -1,6 +1,6 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.internal.backup.RevisionBump;
+import dev.trivet.cli.backup.RevisionBump;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.SnapshotFile;

@@ -3,7 +3,7 @@ package dev.trivet.cli.auth;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

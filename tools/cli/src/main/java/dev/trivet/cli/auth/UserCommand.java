@@ -1,6 +1,5 @@
 package dev.trivet.cli.auth;
 
-import dev.trivet.cli.auth.internal.NewPassword;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;

@@ -1,7 +1,6 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.backup.internal.transfer.ScheduleReport;
-import dev.trivet.cli.internal.backup.Intervals;
+import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;

@@ -4,7 +4,7 @@ import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer.Target;
-import dev.trivet.backup.internal.BackupOrder;
+import dev.trivet.backup.format.BackupOrder;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.cli.options.Connection;

@@ -1,18 +1,18 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.backup.internal.transfer.BackupCalls;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.internal.definitions.Definitions;
+import dev.trivet.proto.definitions.Definitions;
 import dev.trivet.proto.webhooks.ExportedWebhook;
-import dev.trivet.settings.OfOneCommand;
-import dev.trivet.swarm.docker.Daemon;
-import dev.trivet.swarm.docker.DaemonAddress;
-import dev.trivet.swarm.internal.restore.SwarmDefinitions;
-import dev.trivet.swarm.internal.restore.SwarmSecrets;
+import dev.trivet.cli.settings.OfOneCommand;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.installer.restore.SwarmDefinitions;
+import dev.trivet.installer.restore.SwarmSecrets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

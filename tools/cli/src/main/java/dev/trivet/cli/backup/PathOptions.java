@@ -1,10 +1,9 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.PathRestore;
-import dev.trivet.cli.internal.backup.RepositoryOptions;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.Section;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-/** The command {@code trivet backup}. */
+/** The commands {@code trivet backup} and {@code trivet standby}, and the options that they share. */
 @NullMarked
 package dev.trivet.cli.backup;
 

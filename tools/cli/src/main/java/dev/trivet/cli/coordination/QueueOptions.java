@@ -2,7 +2,7 @@ package dev.trivet.cli.coordination;
 
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 

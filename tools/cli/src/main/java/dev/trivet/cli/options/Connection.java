@@ -1,6 +1,6 @@
 package dev.trivet.cli.options;
 
-import dev.trivet.bench.wire.Access;
+import io.netty.handler.ssl.SslContext;
 import dev.trivet.client.Endpoints;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.InputText;
@@ -9,7 +9,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthenticateRequest;
-import dev.trivet.settings.Settings;
+import dev.trivet.cli.settings.Settings;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.JdkSslContext;
 import java.time.Duration;
@@ -91,15 +91,20 @@ public final class Connection {
 
   /** The TLS settings, for HTTP requests that need no login; null without TLS. */
   public @Nullable SSLContext tlsContext() {
-    return encrypted(endpoints).tls() instanceof JdkSslContext jdk ? jdk.context() : null;
+    return sslContext() instanceof JdkSslContext jdk ? jdk.context() : null;
+  }
+
+  /** The TLS settings, for HTTP/2 connections outside the library; null without TLS. */
+  public @Nullable SslContext sslContext() {
+    return encrypted(endpoints).tls();
   }
 
   /**
-   * The credentials for connections outside this library: TLS, and a new token.
+   * A new token for connections outside the library; empty without a login.
    *
    * @throws dev.trivet.errors.TrivetException as {@link #connect} and the request for a token do
    */
-  public Access access() {
+  public String newToken() {
     TrivetClient.Builder client = encrypted(endpoints);
     AtomicReference<String> token = new AtomicReference<>("");
     login.whenGiven(
@@ -108,7 +113,7 @@ public final class Connection {
             token.set(token(asking, name, password));
           }
         });
-    return new Access(client.tls(), token.get());
+    return token.get();
   }
 
   /** Empty if authentication is off. Retries with the trimmed password, as the library does. */

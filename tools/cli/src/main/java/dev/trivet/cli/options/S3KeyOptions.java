@@ -1,6 +1,6 @@
 package dev.trivet.cli.options;
 
-import dev.trivet.backup.internal.s3.S3Transport;
+import dev.trivet.backup.storage.S3Transport;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.s3client.S3Signer;

@@ -8,7 +8,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.cli.ErrorReport;
-import dev.trivet.settings.Settings;
+import dev.trivet.cli.settings.Settings;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -2,7 +2,7 @@ package dev.trivet.cli.output;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.trivet.settings.Nearest;
+import dev.trivet.cli.settings.Nearest;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;

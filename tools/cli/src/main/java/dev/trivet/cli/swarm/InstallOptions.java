@@ -2,9 +2,9 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.settings.OfOneCommand;
-import dev.trivet.swarm.Installation;
-import dev.trivet.swarm.internal.DataDirectory;
+import dev.trivet.cli.settings.OfOneCommand;
+import dev.trivet.installer.commands.Installation;
+import dev.trivet.installer.deployment.DataDirectory;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,24 +1,23 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.internal.backup.RepositoryOptions;
-import dev.trivet.cli.internal.backup.RetentionOptions;
-import dev.trivet.cli.internal.backup.ServiceCommand;
-import dev.trivet.cli.internal.services.ServiceCommands;
-import dev.trivet.cli.internal.standby.FollowOptions;
+import dev.trivet.cli.backup.RepositoryOptions;
+import dev.trivet.cli.backup.RetentionOptions;
+import dev.trivet.cli.backup.ServiceCommand;
+import dev.trivet.cli.backup.ServiceCommands;
+import dev.trivet.cli.backup.FollowOptions;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
-import dev.trivet.proto.internal.definitions.RecoveryFile;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.RepositoryServices;
-import dev.trivet.swarm.internal.RepositoryServices.Kind;
-import dev.trivet.swarm.internal.SwarmSession;
-import dev.trivet.swarm.internal.operations.RepositorySetup;
-import dev.trivet.swarm.internal.operations.ScheduledRepository;
-import dev.trivet.swarm.internal.restore.RecoverySecrets;
+import dev.trivet.proto.definitions.RecoveryFile;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.deployment.RepositoryServices;
+import dev.trivet.installer.deployment.RepositoryServices.Kind;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.installer.commands.RepositorySetup;
+import dev.trivet.installer.commands.ScheduledRepository;
+import dev.trivet.installer.restore.RecoverySecrets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,16 +64,16 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --remove or --recovery-file-only, not both");
     }
     Path file;
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-      RepositorySetup setup = new RepositorySetup(session.internal(), kind);
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+      RepositorySetup setup = new RepositorySetup(session, kind);
       if (removes) {
         setup.remove();
       } else if (!keepsService()) {
         ServiceCommand command =
-            command(new ServiceCommands(repo, accessKey, output), session.internal());
+            command(new ServiceCommands(repo, accessKey, output), session);
         setup.start(command.arguments(), command.files());
       }
-      file = removes ? null : writeRecoveryFile(session.internal());
+      file = removes ? null : writeRecoveryFile(session);
     }
     String name = kind.serviceName();
     Json json = Json.object().put("service", name).put("running", !removes);

@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.NodeAddition;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.installer.commands.NodeAddition;
+import dev.trivet.docker.http.Json;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -41,7 +41,7 @@ final class SwarmAddNodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       String name = new NodeAddition(session).run(server.strip(), zone.strip(), caKey);
       output.show(
           () -> SwarmOptions.message(Json.object().put("node", name)),

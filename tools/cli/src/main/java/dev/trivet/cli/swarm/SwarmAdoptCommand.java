@@ -1,16 +1,16 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeExport;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.adopt.Adoption;
-import dev.trivet.swarm.internal.adopt.Archives;
-import dev.trivet.swarm.internal.compose.ComposeProject;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.adopt.Adoption;
+import dev.trivet.installer.adopt.Archives;
+import dev.trivet.installer.compose.ComposeProject;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -116,11 +116,11 @@ final class SwarmAdoptCommand implements Callable<Integer> {
             wantsSpares,
             jobs,
             notJobs);
-    try (Session session = swarm.open(output, login, isDryRun)) {
+    try (SwarmSession session = swarm.open(output, login, isDryRun)) {
       Adoption.Result result =
           undoes
-              ? Adoption.undo(session.internal(), request, new Tar(), new Terminal())
-              : Adoption.run(session.internal(), request, new Tar(), new Terminal());
+              ? Adoption.undo(session, request, new Tar(), new Terminal())
+              : Adoption.run(session, request, new Tar(), new Terminal());
       Json json =
           Json.object()
               .put("stack", result.stack())

@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.drill.Drill;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.drill.Drill;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -45,9 +45,9 @@ final class SwarmDrillCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, new LoginOptions(), /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, new LoginOptions(), /* isDryRun= */ false)) {
       List<Drill.Move> moves =
-          new Drill(session.internal(), new Drill.Request(service, url.strip(), allowsLocalData))
+          new Drill(session, new Drill.Request(service, url.strip(), allowsLocalData))
               .run(confirmation::require);
       output.show(
           () ->

@@ -1,13 +1,13 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.localio.ContainerFiles;
-import dev.trivet.swarm.Installation;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.Deployment;
-import dev.trivet.swarm.stack.StackFiles;
+import dev.trivet.installer.commands.Installation;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.deployment.Deployment;
+import dev.trivet.installer.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -60,11 +60,11 @@ final class SwarmInstallCommand implements Callable<Integer> {
       ContainerFiles.requirePersistent(stackDirectory);
     }
     Installation.Request request = install.request(servers, stackDirectory);
-    try (Session session = swarm.open(output, login, isDryRun)) {
+    try (SwarmSession session = swarm.open(output, login, isDryRun)) {
       new Installation(session, StackFiles.shipped(), request, install.s3Port())
           .run()
           .ifPresentOrElse(
-              result -> print(result, Deployment.read(session.internal().swarm()).s3Port()),
+              result -> print(result, Deployment.read(session.swarm()).s3Port()),
               () -> output.done("dry run: nothing was changed"));
       return 0;
     }

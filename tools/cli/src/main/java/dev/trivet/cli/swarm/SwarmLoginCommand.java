@@ -1,9 +1,9 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.internal.operations.ManagerLogin;
+import dev.trivet.installer.commands.ManagerLogin;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,8 +24,8 @@ final class SwarmLoginCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-      output.place("wrote ", ManagerLogin.run(session.internal()));
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+      output.place("wrote ", ManagerLogin.run(session));
       return 0;
     }
   }

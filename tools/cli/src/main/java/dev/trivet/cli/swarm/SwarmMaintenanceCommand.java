@@ -1,9 +1,9 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.internal.operations.Maintenance;
+import dev.trivet.installer.commands.Maintenance;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,8 +39,8 @@ final class SwarmMaintenanceCommand {
 
     @Override
     public Integer call() {
-      try (Session session = swarm.open(output, login, isDryRun)) {
-        Maintenance maintenance = new Maintenance(session.internal(), server);
+      try (SwarmSession session = swarm.open(output, login, isDryRun)) {
+        Maintenance maintenance = new Maintenance(session, server);
         maintenance.start();
         output.done(
             isDryRun
@@ -65,8 +65,8 @@ final class SwarmMaintenanceCommand {
 
     @Override
     public Integer call() {
-      try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-        Maintenance maintenance = new Maintenance(session.internal(), server);
+      try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+        Maintenance maintenance = new Maintenance(session, server);
         maintenance.end();
         output.done(maintenance.server() + " is back, and the cluster is healthy");
         return 0;

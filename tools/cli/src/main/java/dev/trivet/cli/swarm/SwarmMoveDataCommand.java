@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.operations.DataMove;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.commands.DataMove;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -35,8 +35,8 @@ final class SwarmMoveDataCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
-      String directory = new DataMove(session.internal(), node, disk).run();
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+      String directory = new DataMove(session, node, disk).run();
       output.show(
           () -> SwarmOptions.message(Json.object().put("data", directory)),
           () -> List.of(directory),

@@ -1,5 +1,8 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.Account;
+import dev.trivet.installer.deployment.Steps;
+import dev.trivet.installer.deployment.SwarmSession;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
@@ -7,11 +10,8 @@ import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.swarm.Login;
-import dev.trivet.swarm.Progress;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.DaemonAddress;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.docker.http.Json;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -65,15 +65,15 @@ final class SwarmOptions {
   private long waitSeconds;
 
   /** Progress goes to standard error. */
-  Session open(Output output, LoginOptions login, boolean isDryRun) {
+  SwarmSession open(Output output, LoginOptions login, boolean isDryRun) {
     if (waitSeconds < 1 || waitSeconds > Duration.ofDays(30).toSeconds()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--wait-timeout is " + waitSeconds + " s; it must be from 1 s to 30 days");
     }
     Map<String, DaemonAddress> addresses = new HashMap<>();
     daemons.forEach((server, url) -> addresses.put(server.strip(), DaemonAddress.parse(url)));
-    AtomicReference<Login> given = new AtomicReference<>();
-    login.whenGiven((user, password) -> given.set(new Login(user, password)));
+    AtomicReference<Account> given = new AtomicReference<>();
+    login.whenGiven((user, password) -> given.set(new Account(user, password)));
     DaemonAddress manager =
         DaemonAddress.parse(
             dockerHost.isBlank()
@@ -85,9 +85,9 @@ final class SwarmOptions {
             () ->
                 Path.of(
                     variable("XDG_CONFIG_HOME", variable("HOME", "/root") + "/.config"), "trivet"));
-    return new Session(
-        new Session.Options(manager, addresses, sshUser.strip(), given.get(), directory),
-        new Progress(output::hint, Duration.ofSeconds(waitSeconds), isDryRun));
+    return new SwarmSession(
+        new SwarmSession.Options(manager, addresses, sshUser.strip(), given.get(), directory),
+        new Steps(output::hint, Duration.ofSeconds(waitSeconds), isDryRun));
   }
 
   private static String variable(String name, String fallback) {

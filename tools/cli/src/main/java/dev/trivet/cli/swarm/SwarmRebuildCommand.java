@@ -1,13 +1,13 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.internal.backup.RevisionBump;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.cli.backup.RevisionBump;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.proto.internal.definitions.RecoveryFile;
-import dev.trivet.swarm.Installation;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.stack.StackFiles;
+import dev.trivet.proto.definitions.RecoveryFile;
+import dev.trivet.installer.commands.Installation;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.stack.StackFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -59,10 +59,10 @@ final class SwarmRebuildCommand implements Callable<Integer> {
     long revisionBump = bump.count();
     RecoveryFile file = RecoveryFiles.read(path);
     Installation.Request request = install.request(servers, null);
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       Rebuild rebuild =
           new Rebuild(
-              session.internal(),
+              session,
               file,
               new Rebuild.Request(backup.strip(), revisionBump, isRehearsal),
               output);

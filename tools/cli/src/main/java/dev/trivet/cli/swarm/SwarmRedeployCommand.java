@@ -3,11 +3,10 @@ package dev.trivet.cli.swarm;
 import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.ClusterConnection;
-import dev.trivet.swarm.internal.SwarmSession;
-import dev.trivet.swarm.internal.restore.Redeployment;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.installer.restore.Redeployment;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -45,14 +44,13 @@ final class SwarmRedeployCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<String> names = SwarmOptions.words(given);
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false);
-        ClusterConnection cluster = ClusterConnection.loggedIn(session.internal())) {
-      SwarmSession internal = session.internal();
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false);
+        ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
       ServiceBackups.Stacks stacks =
-          repository.use(internal, cluster, output, backups -> backups.stacks(backup, names));
-      internal.progress().say("use the backup " + stacks.id());
+          repository.use(session, cluster, output, backups -> backups.stacks(backup, names));
+      session.progress().say("use the backup " + stacks.id());
       List<String> created =
-          new Redeployment(internal.manager(), internal.progress(), stacks.swarm())
+          new Redeployment(session.manager(), session.progress(), stacks.swarm())
               .run(names, stacks.unrestoredIn(cluster.client()), confirmation::require);
       output.show(
           () ->

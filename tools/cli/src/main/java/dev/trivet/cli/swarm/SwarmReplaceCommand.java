@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.ServerReplacement;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.installer.commands.ServerReplacement;
+import dev.trivet.docker.http.Json;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -44,7 +44,7 @@ final class SwarmReplaceCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       String endpoints = new ServerReplacement(session, node).run(server, caKey);
       List<String> each = List.of(endpoints.split(",", -1));
       output.show(

@@ -4,11 +4,10 @@ import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
-import dev.trivet.swarm.internal.ClusterConnection;
-import dev.trivet.swarm.internal.SwarmSession;
-import dev.trivet.swarm.internal.restore.ServiceRestore;
+import dev.trivet.docker.http.Json;
+import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.installer.restore.ServiceRestore;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -60,21 +59,20 @@ final class SwarmRestoreCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--path needs --backup; 'trivet volume files cp' copies from a snapshot");
     }
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false);
-        ClusterConnection cluster = ClusterConnection.loggedIn(session.internal())) {
-      SwarmSession internal = session.internal();
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false);
+        ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
       if (backup.isBlank()) {
-        show(restore(internal, cluster, localSource()));
+        show(restore(session, cluster, localSource()));
         return 0;
       }
       return repository.use(
-          internal,
+          session,
           cluster,
           output,
           backups -> {
             show(
                 restore(
-                    internal, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
+                    session, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
             backups.requireNoLostFiles();
             return 0;
           });

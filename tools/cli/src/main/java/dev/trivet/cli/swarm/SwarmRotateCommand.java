@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.CertificateRotation;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.installer.commands.CertificateRotation;
+import dev.trivet.docker.http.Json;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +40,7 @@ final class SwarmRotateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       Instant expiry = CertificateRotation.run(session, SwarmOptions.words(names), caKey);
       output.show(
           () -> SwarmOptions.message(Json.object().put("certificate_expiry", expiry)),

@@ -1,13 +1,13 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.internal.services.ServicesCheck;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.StatusReport;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.proto.services.ServicesCheck;
+import dev.trivet.installer.commands.StatusReport;
+import dev.trivet.docker.http.Json;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -29,7 +29,7 @@ final class SwarmStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       ServicesCheck.Builder found = ServicesCheck.newBuilder();
       StatusReport report = StatusReport.collect(session, found::mergeFrom);
       ServicesCheck services = found.build();

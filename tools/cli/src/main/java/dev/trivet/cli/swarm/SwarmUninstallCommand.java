@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.swarm.Removal;
-import dev.trivet.swarm.Session;
+import dev.trivet.installer.commands.Removal;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,7 +41,7 @@ final class SwarmUninstallCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--delete-data destroys every key, blob and volume; add --yes to confirm");
     }
-    try (Session session = swarm.open(output, new LoginOptions(), isDryRun)) {
+    try (SwarmSession session = swarm.open(output, new LoginOptions(), isDryRun)) {
       List<String> remaining = new Removal(session, deletesData).run();
       if (isDryRun) {
         output.done("dry run: nothing was changed");

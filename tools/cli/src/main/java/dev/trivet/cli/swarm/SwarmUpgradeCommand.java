@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.swarm.Session;
-import dev.trivet.swarm.Upgrade;
-import dev.trivet.swarm.docker.Json;
+import dev.trivet.installer.commands.Upgrade;
+import dev.trivet.docker.http.Json;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -40,7 +40,7 @@ final class SwarmUpgradeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Session session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
       int level = Upgrade.run(session, image, !skipsFinalizing);
       output.show(
           () -> SwarmOptions.message(Json.object().put("feature_level", level)),

@@ -1,4 +1,4 @@
-/** The commands of {@code trivet swarm}. {@link dev.trivet.swarm} does their work. */
+/** The commands of {@code trivet swarm}. {@link dev.trivet.installer.commands} does their work. */
 @NullMarked
 package dev.trivet.cli.swarm;
 

@@ -12,7 +12,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.metrics.ProcessMetrics;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

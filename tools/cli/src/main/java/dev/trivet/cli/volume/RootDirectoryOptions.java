@@ -2,7 +2,7 @@ package dev.trivet.cli.volume;
 
 import dev.trivet.client.internal.input.RootOptions;
 import dev.trivet.proto.files.RootDirectory;
-import dev.trivet.settings.OfOneCommand;
+import dev.trivet.cli.settings.OfOneCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

@@ -1,6 +1,6 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.internal.files.FilesCommand;
+import dev.trivet.cli.files.FilesCommand;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.CommandFailure;

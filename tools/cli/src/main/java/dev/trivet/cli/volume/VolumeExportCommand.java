@@ -2,7 +2,7 @@ package dev.trivet.cli.volume;
 
 import dev.trivet.archive.Compression;
 import dev.trivet.archive.VolumeExport;
-import dev.trivet.cli.blob.AtomicDownload;
+import dev.trivet.cli.objects.AtomicDownload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;

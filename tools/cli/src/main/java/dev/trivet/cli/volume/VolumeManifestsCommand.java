@@ -4,7 +4,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Volumes;
-import dev.trivet.csi.internal.claims.ClaimManifests;
+import dev.trivet.driver.csi.controller.ClaimManifests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.VolumeRecord;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.internal.output.ClaimColumn;
+import dev.trivet.cli.output.ClaimColumn;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;

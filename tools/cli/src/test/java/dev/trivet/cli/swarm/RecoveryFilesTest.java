@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.proto.internal.definitions.RecoveryFile;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

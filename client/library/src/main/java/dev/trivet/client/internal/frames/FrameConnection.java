@@ -10,7 +10,7 @@ import dev.trivet.frames.FrameWriter;
 import dev.trivet.frames.Frames;
 import dev.trivet.frames.TlsTransport;
 import dev.trivet.frames.Transport;
-import dev.trivet.frames.internal.SessionFrames;
+import dev.trivet.frames.SessionFrames;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

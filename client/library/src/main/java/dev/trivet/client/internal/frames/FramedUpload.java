@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import dev.trivet.proto.api.WriteExtentResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;

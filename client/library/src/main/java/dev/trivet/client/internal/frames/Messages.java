@@ -2,13 +2,13 @@ package dev.trivet.client.internal.frames;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.frames.internal.MessageReader;
+import dev.trivet.frames.MessageReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that carries {@link dev.trivet.frames.internal.SessionFrames}. Any thread may send
+ * A connection that carries {@link dev.trivet.frames.SessionFrames}. Any thread may send
  * or close; one receives. A method that throws {@link dev.trivet.errors.TrivetException} has closed
  * the connection.
  */

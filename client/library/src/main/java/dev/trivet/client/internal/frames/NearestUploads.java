@@ -3,7 +3,7 @@ package dev.trivet.client.internal.frames;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.frames.internal.ExtentFrames;
+import dev.trivet.frames.ExtentFrames;
 import dev.trivet.proto.api.WriteExtentResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;

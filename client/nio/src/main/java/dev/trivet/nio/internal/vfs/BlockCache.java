@@ -2,7 +2,7 @@ package dev.trivet.nio.internal.vfs;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import dev.trivet.mount.memory.Budget;
+import dev.trivet.files.memory.Budget;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;

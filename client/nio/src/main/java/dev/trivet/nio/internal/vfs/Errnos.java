@@ -2,7 +2,7 @@ package dev.trivet.nio.internal.vfs;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.posix.ErrnoException;
+import dev.trivet.files.posix.ErrnoException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;

@@ -4,12 +4,12 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.SessionOutcome;
-import dev.trivet.files.internal.threads.Threads;
-import dev.trivet.mount.journal.Futures;
-import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.posix.FileSystem;
-import dev.trivet.mount.posix.Privileges;
+import dev.trivet.files.SessionOutcome;
+import dev.trivet.files.threads.Threads;
+import dev.trivet.files.journal.Futures;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
+import dev.trivet.files.posix.Privileges;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;

@@ -4,7 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.SessionOutcome;
+import dev.trivet.files.SessionOutcome;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

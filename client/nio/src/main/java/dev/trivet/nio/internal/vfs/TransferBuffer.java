@@ -1,6 +1,6 @@
 package dev.trivet.nio.internal.vfs;
 
-import dev.trivet.mount.memory.Budget;
+import dev.trivet.files.memory.Budget;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReferenceArray;

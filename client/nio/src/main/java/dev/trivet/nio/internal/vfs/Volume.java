@@ -2,8 +2,8 @@ package dev.trivet.nio.internal.vfs;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.posix.ErrnoException;
-import dev.trivet.mount.posix.FileSystem;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
 import java.io.IOException;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.DirectoryNotEmptyException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.internal.callers.Caller;
+import dev.trivet.files.callers.Caller;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

@@ -1,0 +1,10 @@
+/**
+ * Runs the journal classes of the mount and of the server together, without threads or sockets.
+ *
+ * <p>Start at {@code JournalModel}, which lists the steps that can happen next. {@code Scenario}
+ * limits them, and {@code Explorer} tries them in every order.
+ */
+@NullMarked
+package dev.trivet.files.journal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,127 @@
+package dev.trivet.files;
+
+import dev.trivet.errors.Errno;
+import dev.trivet.files.changes.Changes;
+import dev.trivet.files.changes.StoredFiles;
+import dev.trivet.files.content.OpenFiles;
+import dev.trivet.files.content.VolumeSpace;
+import dev.trivet.files.content.WriteMemory;
+import dev.trivet.files.holders.FramedHolders;
+import dev.trivet.files.holders.HolderNetwork;
+import dev.trivet.files.names.ExtendedAttributes;
+import dev.trivet.files.names.InodeAttributes;
+import dev.trivet.files.names.Namespace;
+import dev.trivet.files.session.Cluster;
+import dev.trivet.files.session.SessionCluster;
+import dev.trivet.files.session.VolumeSession;
+import dev.trivet.files.sharing.SharedVolume;
+import dev.trivet.files.cache.MetadataCache;
+import dev.trivet.files.cache.MetadataSource;
+import dev.trivet.files.journal.Futures;
+import dev.trivet.files.journal.Journal;
+import dev.trivet.files.journal.SyncCounts;
+import dev.trivet.files.posix.ErrnoException;
+import java.time.Clock;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a mounted file system, wired together. Nothing here depends on the kernel.
+ *
+ * @param sharing null unless the volume is shared
+ */
+public record MountState(
+    MetadataCache cache,
+    Journal journal,
+    Changes changes,
+    OpenFiles files,
+    VolumeSpace space,
+    Namespace names,
+    InodeAttributes attributes,
+    ExtendedAttributes xattrs,
+    @Nullable SharedVolume sharing)
+    implements AutoCloseable {
+
+  /**
+   * The limits and the clock of a mount.
+   *
+   * @param cacheBytes the limit of the inode and name cache; the budget of the process may lower it
+   * @param linger how long a change may wait for others to share its command
+   */
+  public record Settings(WriteMemory budget, long cacheBytes, Duration linger, Clock clock) {
+    private static final long MAX_CACHE_BYTES = 32 << 20;
+
+    public static Settings of(WriteMemory budget) {
+      return new Settings(budget, MAX_CACHE_BYTES, Duration.ofMillis(10), Clock.systemUTC());
+    }
+  }
+
+  /** Reads the volume's options and free space, and starts the journal. Blocks. */
+  public static MountState open(VolumeSession session, Settings settings) {
+    SessionCluster cluster = new SessionCluster(session);
+    return open(
+        cluster,
+        session.isShared() ? null : cluster,
+        FramedHolders.over(session.frames()),
+        session.syncs(),
+        settings);
+  }
+
+  /** As the other, for a shared volume on any cluster. The journal is not replicated. */
+  public static MountState openShared(Cluster cluster, Settings settings) {
+    return open(cluster, null, null, new SyncCounts(), settings);
+  }
+
+  /** As the other, with a journal that may be replicated. */
+  public static MountState openShared(Cluster cluster, HolderNetwork holders, Settings settings) {
+    return open(cluster, null, holders, new SyncCounts(), settings);
+  }
+
+  private static MountState open(
+      Cluster cluster,
+      @Nullable MetadataSource exclusive,
+      @Nullable HolderNetwork holders,
+      SyncCounts syncs,
+      Settings settings) {
+    StoredFiles store = new StoredFiles(cluster, exclusive == null);
+    Journal journal = Journal.startReplicated(store, settings.linger(), holders);
+    MetadataCache cache =
+        exclusive != null
+            ? new MetadataCache(exclusive, journal::committedSequence, settings.cacheBytes())
+            : new MetadataCache(
+                store.follower()::read,
+                journal::committedSequence,
+                sequence -> Futures.join(journal.whenCommitted(sequence)),
+                // This makes the kernel look the name up again.
+                inode -> new ErrnoException(Errno.ESTALE),
+                settings.cacheBytes());
+    Changes changes = new Changes(cache, journal, settings.clock(), store, syncs);
+    OpenFiles files = new OpenFiles(cache, changes, settings.budget());
+    VolumeSpace space = new VolumeSpace(changes, files);
+    try {
+      space.usage();
+    } catch (RuntimeException e) {
+      journal.close();
+      throw e;
+    }
+    ExtendedAttributes xattrs = new ExtendedAttributes(cache, changes, files, space);
+    return new MountState(
+        cache,
+        journal,
+        changes,
+        files,
+        space,
+        new Namespace(cache, changes, files, space),
+        new InodeAttributes(cache, changes, files, xattrs),
+        xattrs,
+        exclusive == null ? new SharedVolume(cache, changes, files, space) : null);
+  }
+
+  /** Discards everything that is not committed. */
+  @Override
+  public void close() {
+    journal.close();
+    files.abandonAll();
+    cache.close();
+  }
+}

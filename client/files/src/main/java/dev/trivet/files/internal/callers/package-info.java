@@ -1,5 +1,0 @@
-/** Ties the waits of a call to the program that has made it. */
-@NullMarked
-package dev.trivet.files.internal.callers;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** A mount's estimates of the room in its quota and on the cluster's disks. */
-@NullMarked
-package dev.trivet.mount.space;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Tests of reading and uploading stored data. */
+@NullMarked
+package dev.trivet.files.data;
+
+import org.jspecify.annotations.NullMarked;

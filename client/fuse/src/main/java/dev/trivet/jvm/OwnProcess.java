@@ -1,0 +1,58 @@
+package dev.trivet.jvm;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Reads and replaces the command of this process. Each character of an argument stands for one
+ * byte, so that arguments in any encoding stay as they are.
+ *
+ * <p>Source: proc_pid_cmdline(5), execv(3).
+ */
+final class OwnProcess {
+  private OwnProcess() {}
+
+  static List<String> commandLine() throws IOException {
+    String text = Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1);
+    // Each argument ends with a zero byte.
+    return List.of(text.substring(0, text.length() - 1).split("\0", -1));
+  }
+
+  /**
+   * Runs the same program with other arguments. The process keeps its id and its standard streams,
+   * so its parent notices nothing.
+   *
+   * @throws IOException always, if it returns
+   */
+  @SuppressWarnings("restricted") // Java can only start other processes.
+  static void replace(List<String> command) throws IOException {
+    Path program = Path.of("/proc/self/exe").toRealPath();
+    Linker linker = Linker.nativeLinker();
+    try (Arena arena = Arena.ofConfined()) {
+      // The last element stays null.
+      MemorySegment arguments = arena.allocate(ADDRESS, command.size() + 1L);
+      for (int i = 0; i < command.size(); i++) {
+        arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
+      }
+      MethodHandle execv =
+          linker.downcallHandle(
+              linker.defaultLookup().findOrThrow("execv"),
+              FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+      var _ = (int) execv.invokeExact(arena.allocateFrom(program.toString()), arguments);
+    } catch (Throwable e) {
+      throw new IOException("execv cannot be called", e);
+    }
+    throw new IOException("execv failed for " + program);
+  }
+}

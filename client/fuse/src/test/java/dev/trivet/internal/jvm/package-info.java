@@ -1,4 +1,0 @@
-@NullMarked
-package dev.trivet.internal.jvm;
-
-import org.jspecify.annotations.NullMarked;

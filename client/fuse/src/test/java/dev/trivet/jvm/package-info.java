@@ -1,0 +1,4 @@
+@NullMarked
+package dev.trivet.jvm;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,352 @@
+package dev.trivet.driver.docker;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import com.google.protobuf.ListValue;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.driver.docker.spares.LocalDocker;
+import dev.trivet.driver.docker.spares.Spares;
+import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.proto.log.VolumeRecord;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Docker's calls. Every response has {@code Err}, which is empty after a success. Methods block and
+ * may be called by any number of virtual threads.
+ */
+final class VolumeDriver {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeDriver.class);
+
+  /** Of every call but Mount and Create, which get it on top of their wait. */
+  static final Duration LIMIT = Duration.ofMillis(1_800);
+
+  /** The limit for calls whose work is still running, with or without a response. */
+  private static final int MOST_CALLS = 64;
+
+  /** Docker's own rule. It also keeps a name inside its directory. */
+  private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
+
+  private final VolumeCatalog volumes;
+  private final LiveMounts mounts;
+  private final SoleMounts soleMounts;
+  private final Spares spares;
+  private final Writers writers;
+  private final VolumeOptions options;
+  private final Duration wait;
+  private final Runnable handOver;
+  private final Executor work = task -> Thread.ofVirtual().name("trivet-driver").start(task);
+  private final Semaphore calls = new Semaphore(MOST_CALLS);
+
+  /**
+   * @param wait how long Mount and Create retry
+   * @param handOver leaves the mounts and the socket to the next driver
+   */
+  VolumeDriver(
+      VolumeCatalog volumes,
+      LiveMounts mounts,
+      SoleMounts soleMounts,
+      Spares spares,
+      Path dockerSocket,
+      Duration wait,
+      Runnable handOver) {
+    this.soleMounts = soleMounts;
+    this.spares = spares;
+    this.writers = new Writers(dockerSocket);
+    this.options = new VolumeOptions(volumes, new LocalDocker(dockerSocket));
+    this.wait = wait;
+    this.handOver = handOver;
+    this.volumes = volumes;
+    this.mounts = mounts;
+  }
+
+  VolumeOptions options() {
+    return options;
+  }
+
+  /** The response to a call, or null if the API has no such path. */
+  @Nullable Struct answer(String path, Struct request) {
+    CallDeadline deadline = new CallDeadline(LIMIT);
+    CallDeadline patient = new CallDeadline(wait.plus(LIMIT));
+    try {
+      return switch (path) {
+        case "/Plugin.Activate" -> activate();
+        case "/VolumeDriver.Capabilities" -> capabilities();
+        case "/VolumeDriver.Create" -> create(name(request), request, patient);
+        case "/VolumeDriver.Remove" -> remove(name(request), deadline);
+        case "/VolumeDriver.Mount" -> mount(name(request), id(request), patient);
+        case "/VolumeDriver.Unmount" -> unmount(name(request), id(request), deadline);
+        case "/VolumeDriver.Path" -> done("Mountpoint", text(mounts.directoryOf(name(request))));
+        case "/VolumeDriver.Get" -> get(name(request), deadline);
+        case "/VolumeDriver.List" -> list(deadline);
+        case DriverPaths.YIELD_CALL -> yieldTo(request, handOver);
+        default -> null;
+      };
+    } catch (TrivetException e) {
+      return error(e.getMessage() + " (next: " + nextStep(e, field(request, "Name")) + ")");
+    }
+  }
+
+  private String nextStep(TrivetException failure, String volume) {
+    ErrorCode code = failure.code();
+    if (code == ErrorCode.VOLUME_IN_USE && volumes.isShared(volume)) {
+      return "restart the container that has had the volume since before it was shared";
+    }
+    if (code == ErrorCode.VOLUME_IN_USE && !volumes.hasSpares(volume)) {
+      return "run one replica, with the update order stop-first, and mount the volume read-only"
+          + " in other services; containers that must write together need the option shared, and"
+          + " replicas that are to wait the option spares";
+    }
+    if (code == ErrorCode.DIRECTORY_NOT_EMPTY) {
+      return "to remove it from all servers, run 'trivet volume rm %s'".formatted(volume);
+    }
+    return code == ErrorCode.PERMISSION_DENIED && !volume.isEmpty()
+        ? ("as root, give the volume to the driver's user with 'trivet volume update %s --owner USER';"
+                + " on a swarm that user is 'volumes'")
+            .formatted(volume)
+        : code.nextStep();
+  }
+
+  static Struct error(String message) {
+    return Struct.newBuilder().putFields("Err", text(message)).build();
+  }
+
+  static Struct yieldTo(Struct successor, Runnable handOver) {
+    if (!successor.getFieldsOrDefault(Predecessor.TAKE_OVER, text("")).getBoolValue()) {
+      return error("a volume driver is running");
+    }
+    handOver.run();
+    return done();
+  }
+
+  /** A daemon's first call, so any existing mounts were made for an earlier one. */
+  private Struct activate() {
+    mounts.daemonRestarted();
+    return done("Implements", list(ListValue.newBuilder().addValues(text("VolumeDriver"))));
+  }
+
+  /** Global: a volume of one name is the same on every server. */
+  private static Struct capabilities() {
+    return done("Capabilities", object(Struct.newBuilder().putFields("Scope", text("global"))));
+  }
+
+  private Struct create(String name, Struct request, CallDeadline deadline) {
+    Struct given = request.getFieldsOrDefault("Opts", Value.getDefaultInstance()).getStructValue();
+    DriverOptions wanted = DriverOptions.of(given);
+    if (wanted.quotaLacksUnit(given)) {
+      LOG.warn(
+          getMarker("VolumeDriver.quota-without-a-unit"),
+          "the quota of volume {} is only {} bytes; add a unit for more, as in 10g",
+          name,
+          wanted.quotaBytes());
+    }
+    wanted.requireMatch(
+        within(
+            deadline,
+            "creating volume " + name,
+            () -> Retries.within(wait, () -> volumes.create(name, wanted))));
+    return done();
+  }
+
+  private Struct remove(String name, CallDeadline deadline) {
+    mounts.release(name, deadline);
+    return within(
+        deadline,
+        "deleting volume " + name,
+        () -> {
+          volumes.deleteEmpty(name);
+          return done();
+        });
+  }
+
+  private Struct mount(String name, String id, CallDeadline deadline) {
+    // A spare's takeover must not need the swarm.
+    if (!soleMounts.isUser(name, id) && !soleMounts.isReserved(name)) {
+      mounts.requireRunning();
+      var _ =
+          within(
+              deadline,
+              "mounting volume " + name,
+              () -> {
+                options.applyStartingTasks(name);
+                return true;
+              });
+    }
+    Path directory =
+        hasSpares(name, deadline)
+            ? mountWithSpares(name, id, deadline)
+            : soleMounts.mount(name, id, this::objection, wait, deadline);
+    return done("Mountpoint", text(directory.toString()));
+  }
+
+  /** A mount from before the volume was shared gets no more writers, so that it can end. */
+  private Optional<String> objection(String name) {
+    return volumes.isReadOnly(name) || (volumes.isShared(name) && !mounts.isExclusive(name))
+        ? Optional.empty()
+        : writers.objection(name);
+  }
+
+  /** Docker has just asked for the volume, so this rarely needs the cluster. */
+  private boolean hasSpares(String name, CallDeadline deadline) {
+    if (!volumes.wasRead(name)) {
+      mounts.requireRunning();
+      var _ =
+          within(
+              deadline,
+              "mounting volume " + name,
+              () -> Retries.within(wait, () -> volumes.get(name)));
+    }
+    return volumes.hasSpares(name);
+  }
+
+  private Path mountWithSpares(String name, String id, CallDeadline deadline) {
+    Path ofReplica =
+        soleMounts.isUser(name, id)
+            ? null
+            : Retries.whileFailing(ErrorCode.DOCKER_FAILED, wait, () -> spares.mount(name, id));
+    return ofReplica == null
+        ? soleMounts.mount(name, id, SoleMounts.ALONE, wait, deadline)
+        : ofReplica;
+  }
+
+  private Struct unmount(String name, String id, CallDeadline deadline) {
+    spares.unmount(name, id);
+    mounts.unmount(name, id, deadline);
+    return done();
+  }
+
+  /**
+   * Docker takes any error for "no such volume" and may then create an empty local volume of that
+   * name. So a known volume is reported even if the cluster is unresponsive or denies access; Mount
+   * fails then. Unknown names must fail, because Docker also asks for those of new local volumes.
+   */
+  private Struct get(String name, CallDeadline deadline) {
+    String state = mounts.stateOf(name);
+    Struct.Builder status = Struct.newBuilder();
+    Struct.Builder volume =
+        Struct.newBuilder()
+            .putFields("Name", text(name))
+            .putFields("Mountpoint", text(mounts.directoryOf(name)));
+    try {
+      VolumeRecord record = within(deadline, "looking at volume " + name, () -> volumes.get(name));
+      volume.putFields(
+          "CreatedAt", text(Instant.ofEpochMilli(record.getCreatedMillis()).toString()));
+      VolumeStatus.of(record).forEach((field, value) -> status.putFields(field, text(value)));
+    } catch (TrivetException e) {
+      boolean exists =
+          state != null || volumes.isKnown(name) || e.code() == ErrorCode.PERMISSION_DENIED;
+      if (!exists || e.code() == ErrorCode.VOLUME_NOT_FOUND) {
+        throw e;
+      }
+      status.putFields("cluster", text(String.valueOf(e.getMessage())));
+    }
+    String mountedAt = mounts.mountedAt(name);
+    if (mountedAt != null) {
+      status.putFields(VolumeStatus.MOUNTED_AT, text(mountedAt));
+    }
+    status
+        .putFields(
+            "here",
+            text(
+                state != null
+                    ? state
+                    : spares.awaitedVolumes().contains(name)
+                        ? "a spare is waiting"
+                        : "not mounted"))
+        .putFields("users_here", text(Integer.toString(mounts.usersOf(name))));
+    return done("Volume", object(volume.putFields("Status", object(status))));
+  }
+
+  private Struct list(CallDeadline deadline) {
+    ListValue.Builder all = ListValue.newBuilder();
+    for (String name : listedOrKnown(deadline)) {
+      all.addValues(
+          object(
+              Struct.newBuilder()
+                  .putFields("Name", text(name))
+                  .putFields("Mountpoint", text(mounts.directoryOf(name)))));
+    }
+    return done("Volumes", list(all));
+  }
+
+  private List<String> listedOrKnown(CallDeadline deadline) {
+    try {
+      return within(deadline, "listing the volumes", volumes::list);
+    } catch (TrivetException e) {
+      List<String> known = volumes.knownNames();
+      if (known.isEmpty()) {
+        throw e;
+      }
+      return known;
+    }
+  }
+
+  static boolean isValidName(String name) {
+    return NAME.matcher(name).matches();
+  }
+
+  private <T> T within(CallDeadline deadline, String what, Supplier<T> task) {
+    if (!calls.tryAcquire()) {
+      throw ErrorCode.TOO_MANY_REQUESTS.exception(
+          MOST_CALLS + " calls are in progress, which is the limit");
+    }
+    CompletableFuture<T> running = CompletableFuture.supplyAsync(task, work);
+    var _ = running.whenComplete((_, _) -> calls.release());
+    return deadline.await(running, what);
+  }
+
+  private static String name(Struct request) {
+    String name = field(request, "Name");
+    if (!isValidName(name)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "volume name '" + name + "' is not of the form " + NAME);
+    }
+    return name;
+  }
+
+  private static String id(Struct request) {
+    String id = field(request, "ID");
+    if (id.isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("the call has no ID");
+    }
+    return id;
+  }
+
+  private static String field(Struct request, String name) {
+    return request.getFieldsOrDefault(name, Value.getDefaultInstance()).getStringValue();
+  }
+
+  private static Struct done() {
+    return error("");
+  }
+
+  private static Struct done(String field, Value value) {
+    return done().toBuilder().putFields(field, value).build();
+  }
+
+  private static Value text(String text) {
+    return Value.newBuilder().setStringValue(text).build();
+  }
+
+  private static Value object(Struct.Builder fields) {
+    return Value.newBuilder().setStructValue(fields).build();
+  }
+
+  private static Value list(ListValue.Builder values) {
+    return Value.newBuilder().setListValue(values).build();
+  }
+}

@@ -1,0 +1,113 @@
+package dev.trivet.driver.docker;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.driver.docker.spares.LocalDocker;
+import dev.trivet.proto.log.UpdateVolume;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.docker.model.MountSpec;
+import dev.trivet.docker.model.Task;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the {@link OptionChanges} of containers. A manager reads them from its tasks before they
+ * start. Elsewhere they can be read only from a running container. Thread-safe.
+ */
+public final class VolumeOptions {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeOptions.class);
+
+  /** What became of a container's options. */
+  public enum Result {
+    /** They are in effect, or have not changed. */
+    APPLIED,
+    /** They take effect when the volume is mounted again. */
+    NEEDS_NEW_MOUNT,
+    /** The cluster cannot take them yet. */
+    POSTPONED
+  }
+
+  private final VolumeCatalog volumes;
+  private final LocalDocker docker;
+
+  VolumeOptions(VolumeCatalog volumes, LocalDocker docker) {
+    this.volumes = volumes;
+    this.docker = docker;
+  }
+
+  /**
+   * Applies the options of the tasks that are starting on this server, if it can read them.
+   *
+   * @throws TrivetException if the volume cannot take them
+   */
+  void applyStartingTasks(String volume) {
+    for (Task task : startingTasks(volume)) {
+      for (MountSpec mount : task.container().mounts()) {
+        if (task.isWanted() && mount.source().equals(volume)) {
+          var _ = apply(mount, /* isNew= */ true);
+        }
+      }
+    }
+  }
+
+  private List<Task> startingTasks(String volume) {
+    try {
+      LocalDocker.Self self = docker.self();
+      return self.isManager() ? docker.startingTasks(self.id(), volume) : List.of();
+    } catch (TrivetException e) {
+      LOG.debug("failed to list the tasks of volume {}: {}", volume, e.getMessage());
+      return List.of();
+    }
+  }
+
+  /**
+   * Applies the options of one mount of a Trivet volume.
+   *
+   * @param isNew false if its container is older than this driver
+   * @throws TrivetException if the volume cannot take them
+   */
+  public Result apply(MountSpec mount, boolean isNew) {
+    if (!OptionChanges.definesVolume(mount)) {
+      return Result.APPLIED;
+    }
+    VolumeRecord volume;
+    try {
+      volume = volumes.get(mount.source());
+    } catch (TrivetException e) {
+      LOG.debug("failed to read volume {}: {}", mount.source(), e.getMessage());
+      return Result.POSTPONED;
+    }
+    Optional<UpdateVolume> update =
+        isNew
+            ? OptionChanges.forNewContainer(volume, mount)
+            : OptionChanges.forOldContainer(volume, mount);
+    return update.map(this::send).orElse(Result.APPLIED);
+  }
+
+  private Result send(UpdateVolume update) {
+    boolean changesSettings = OptionChanges.changesSettings(update);
+    try {
+      volumes.update(update);
+    } catch (TrivetException e) {
+      boolean isFinal =
+          e.code() == ErrorCode.INVALID_ARGUMENT || e.code() == ErrorCode.PERMISSION_DENIED;
+      // A driver that may only read a volume cannot record options that the volume has already.
+      if (isFinal && changesSettings) {
+        throw e.code().exception("the changed options cannot be applied: " + e.getMessage(), e);
+      }
+      LOG.debug("failed to update volume {}: {}", update.getName(), e.getMessage());
+      return isFinal ? Result.APPLIED : Result.POSTPONED;
+    }
+    if (changesSettings) {
+      LOG.info(
+          getMarker("VolumeOptions.applied"),
+          "applied the changed options of volume {}",
+          update.getName());
+    }
+    return update.hasShared() ? Result.NEEDS_NEW_MOUNT : Result.APPLIED;
+  }
+}

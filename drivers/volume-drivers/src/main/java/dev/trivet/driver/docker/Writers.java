@@ -1,0 +1,87 @@
+package dev.trivet.driver.docker;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
+import dev.trivet.docker.model.DockerContainer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Decides whether a Mount may join the other users of an exclusive volume on this server.
+ *
+ * <p>Docker does not say which container a Mount is for. But it lists a container before it starts
+ * it, and keeps it locked against inspection from before its first Mount until it runs. So a Mount
+ * is safe if at most one container that runs or is locked can write: it is then for a reader, for
+ * another path of that writer, or for a container that is only being created. Thread-safe.
+ */
+final class Writers {
+  /** A daemon that starts its containers serves no requests yet. */
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(3);
+
+  /** A slow daemon makes an idle container count as locked, which only delays the Mount. */
+  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
+
+  private final DaemonAddress address;
+
+  Writers(Path dockerSocket) {
+    this.address = new DaemonAddress.Unix(dockerSocket);
+  }
+
+  /** Why a Mount must not join the volume's users now; empty if it may. */
+  Optional<String> objection(String volume) {
+    List<ContainerSummary> containers;
+    try (Daemon daemon = new Daemon(address, LIST_TIMEOUT)) {
+      containers = new DockerApi(daemon).containers("all=1&" + Daemon.filter("volume", volume));
+    } catch (TrivetException e) {
+      return Optional.of("another has it, and Docker does not say which: " + e.getMessage());
+    }
+    return objection(volume, containers, this::isIdle);
+  }
+
+  /**
+   * @param containers those that have the volume, the newest first
+   * @param isIdle whether a container neither runs nor is locked
+   */
+  static Optional<String> objection(
+      String volume, List<ContainerSummary> containers, Predicate<ContainerSummary> isIdle) {
+    if (containers.isEmpty()) {
+      return Optional.of("Docker is creating another, and may be copying its image's files");
+    }
+    List<ContainerSummary> writers = new ArrayList<>(containers);
+    writers.removeIf(container -> !writes(container, volume));
+    // The newest is usually the locked one, which is slow to find out.
+    for (ContainerSummary container : List.copyOf(writers).reversed()) {
+      if (writers.size() > 1 && !container.isRunning() && isIdle.test(container)) {
+        writers.remove(container);
+      }
+    }
+    return writers.size() <= 1
+        ? Optional.empty()
+        : Optional.of(
+            writers.reversed().stream()
+                .map(ContainerSummary::name)
+                .collect(Collectors.joining(" and ", "it is wanted by ", "")));
+  }
+
+  private static boolean writes(ContainerSummary container, String volume) {
+    return container.mounts().stream()
+        .anyMatch(mount -> mount.name().equals(volume) && mount.isWritable());
+  }
+
+  private boolean isIdle(ContainerSummary listed) {
+    try (Daemon daemon = new Daemon(address, LOCK_TIMEOUT)) {
+      DockerContainer container = new DockerApi(daemon).findContainer(listed.id());
+      return container == null || !container.state().isSteady();
+    } catch (TrivetException _) {
+      return false;
+    }
+  }
+}

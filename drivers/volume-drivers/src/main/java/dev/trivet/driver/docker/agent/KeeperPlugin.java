@@ -1,0 +1,135 @@
+package dev.trivet.driver.docker.agent;
+
+import dev.trivet.docker.model.DockerPlugin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Installs the keeper as a managed plugin, the only kind of program that Docker starts before it
+ * restores volumes and containers. It is not a volume driver itself, so no volume depends on it and
+ * it can be replaced or removed at any time.
+ */
+final class KeeperPlugin {
+  static final String NAME = "trivet-keeper";
+
+  /**
+   * Must not change: the agent of an earlier release replaces a keeper with another description,
+   * even while one driver hands over to the next.
+   */
+  private static final String DESCRIPTION = "Keeps Trivet's mounts across driver restarts, v1";
+
+  private static final String PLUGIN = "/plugins/" + NAME;
+  private static final Duration FIRST_BACKOFF = Duration.ofSeconds(5);
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
+
+  /** Packs the plugin. */
+  interface Packer {
+    /** Returns a tar file with {@code config.json} and {@code rootfs}, which the caller deletes. */
+    Path pack(String config) throws IOException;
+  }
+
+  /** A condition that is checked with Docker. */
+  interface Check {
+    boolean passes() throws IOException;
+  }
+
+  private final DockerEngine engine;
+  private final Packer packer;
+  private final Consumer<String> log;
+  private long backoffNanos = FIRST_BACKOFF.toNanos();
+  private long nextAttemptNanos = System.nanoTime();
+
+  KeeperPlugin(DockerEngine engine, Packer packer, Consumer<String> log) {
+    this.engine = engine;
+    this.packer = packer;
+    this.log = log;
+  }
+
+  /** Whether a keeper of any version is running. */
+  boolean isRunning() throws IOException {
+    DockerPlugin found = engine.findPlugin(NAME);
+    return found != null && found.isEnabled();
+  }
+
+  /**
+   * Installs, replaces or enables the plugin as needed. The driver must be running: it has made the
+   * plugin's directories, and gives a new keeper its descriptors. It also works without a keeper,
+   * so a failure is only reported.
+   *
+   * @param mayReplace whether a driver has all descriptors and is not about to hand them over
+   * @return whether the keeper of this version is running
+   */
+  boolean install(Check mayReplace) {
+    if (System.nanoTime() - nextAttemptNanos < 0) {
+      return false;
+    }
+    try {
+      DockerPlugin found = engine.findPlugin(NAME);
+      if (found != null && !isCurrent(found)) {
+        if (found.isEnabled() && !mayReplace.passes()) {
+          return false;
+        }
+        engine.delete(PLUGIN + "?force=1");
+        found = null;
+      }
+      if (found == null) {
+        log.accept("installing the plugin " + NAME);
+        create();
+      }
+      if (found == null || !found.isEnabled()) {
+        engine.post(PLUGIN + "/enable?timeout=0", "");
+      }
+      if (backoffNanos > FIRST_BACKOFF.toNanos()) {
+        // The installer reports the warning below until another line names the plugin.
+        log.accept("installed the plugin " + NAME);
+      }
+      backoffNanos = FIRST_BACKOFF.toNanos();
+      return true;
+    } catch (IOException e) {
+      nextAttemptNanos = System.nanoTime() + backoffNanos;
+      backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
+      log.accept(
+          "WARNING: failed to install the plugin %s, so mounts end with the driver: %s"
+              .formatted(NAME, e.getMessage()));
+      return false;
+    }
+  }
+
+  private static boolean isCurrent(DockerPlugin plugin) {
+    return plugin.entrypoint().contains(KeeperFiles.SCRIPT);
+  }
+
+  private void create() throws IOException {
+    Path tar = packer.pack(config());
+    try {
+      engine.postArchive("/plugins/create?name=" + NAME, tar);
+    } finally {
+      Files.deleteIfExists(tar);
+    }
+  }
+
+  /** The binds are private and not recursive, so the plugin never holds a copy of a mount. */
+  private static String config() {
+    return """
+        {"description":"%s","documentation":"docs/reference/docker-driver.md",
+         "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
+         "network":{"type":"none"},
+         "entrypoint":["%s","%s","--docker",
+          "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
+         "mounts":[
+          {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
+          {"source":"%s","destination":"/mounts","type":"bind","options":["bind","rprivate","ro"]}]}
+        """
+        .formatted(
+            DESCRIPTION,
+            KeeperFiles.PERL,
+            KeeperFiles.SCRIPT,
+            DriverContainer.DRIVER,
+            DriverContainer.DRIVER,
+            DriverContainer.PLUGINS,
+            DriverContainer.MOUNTS);
+  }
+}

@@ -1,0 +1,72 @@
+package dev.trivet.driver.docker.agent;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.Json;
+import dev.trivet.docker.swarm.RollbackTarget;
+import dev.trivet.docker.model.Service;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Completes each rollback that has reached the stand-in of a {@link RollbackTarget}. */
+final class Rollbacks {
+  private static final Logger LOG = LoggerFactory.getLogger(Rollbacks.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  private final LostServers swarm;
+
+  Rollbacks(LostServers swarm) {
+    this.swarm = swarm;
+  }
+
+  /**
+   * Returns the time until the next call.
+   *
+   * @throws TrivetException if swarm has rejected a spec, after the other rollbacks
+   */
+  Duration completeAll() {
+    TrivetException failure = null;
+    for (Service service : labelled()) {
+      try {
+        RollbackTarget.requested(service).ifPresent(spec -> complete(service, spec));
+      } catch (TrivetException e) {
+        failure =
+            e.code().exception("cannot roll " + service.name() + " back: " + e.getMessage(), e);
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return INTERVAL;
+  }
+
+  private List<Service> labelled() {
+    try {
+      return swarm.isManager()
+          ? swarm.withDocker(
+              docker -> docker.swarm().services(Daemon.filter("label", RollbackTarget.LABEL)))
+          : List.of();
+    } catch (TrivetException _) {
+      // A swarm without a leader takes no rollback either.
+      return List.of();
+    }
+  }
+
+  private void complete(Service service, Json spec) {
+    var _ =
+        swarm.withDocker(
+            docker -> {
+              RollbackTarget.complete(docker.swarm(), service, spec);
+              return service;
+            });
+    LOG.info(
+        getMarker("Rollbacks.completed"),
+        "service {} was rolled back, and returns to its previous settings",
+        service.name());
+  }
+}

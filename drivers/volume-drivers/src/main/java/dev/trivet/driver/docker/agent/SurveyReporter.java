@@ -1,0 +1,121 @@
+package dev.trivet.driver.docker.agent;
+
+import static org.slf4j.MarkerFactory.getMarker;
+
+import dev.trivet.common.DriverRole;
+import dev.trivet.proto.services.ServerReport;
+import dev.trivet.docker.swarm.LocalImages;
+import dev.trivet.docker.swarm.ServerSurvey;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports this server and its swarm to the cluster, with the volumes for which spares wait. Volumes
+ * do not depend on it. Confined to one thread.
+ */
+final class SurveyReporter {
+  /** How often to call {@link #report}. A change of the spares is reported this soon. */
+  static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(SurveyReporter.class);
+  private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(15);
+
+  /** The cluster ignores a report after twenty minutes. */
+  private static final Duration REPEAT = Duration.ofMinutes(5);
+
+  private final DockerEngine engine;
+  private final Supplier<ServerReport> driverState;
+  private final Consumer<ServerReport> cluster;
+  private final InstantSource clock;
+  private final Instant started;
+  private final LocalImages images = new LocalImages();
+
+  /** Null outside a swarm, and if the last survey failed. */
+  private @Nullable ServerReport survey;
+
+  private Instant surveyedAt = Instant.EPOCH;
+  private @Nullable ServerReport sent;
+  private Instant sentAt = Instant.EPOCH;
+  private boolean hasWarned;
+
+  /**
+   * @param driverState the fields of a report that the driver knows without Docker
+   * @param cluster sends a report, or throws {@link StatusRuntimeException}
+   */
+  SurveyReporter(
+      DockerEngine engine,
+      Supplier<ServerReport> driverState,
+      Consumer<ServerReport> cluster,
+      InstantSource clock) {
+    this.engine = engine;
+    this.driverState = driverState;
+    this.cluster = cluster;
+    this.clock = clock;
+    this.started = clock.instant();
+  }
+
+  /**
+   * Sends a report if it has changed, or if the last one is getting old.
+   *
+   * @return false if the cluster did not accept it
+   * @throws UncheckedIOException if Docker did not respond
+   */
+  boolean report() {
+    if (hasPassed(SURVEY_INTERVAL, surveyedAt)) {
+      surveyedAt = clock.instant();
+      survey = null;
+      ServerReport.Builder found = askDocker();
+      survey = found == null ? null : found.setAgentStartedMillis(started.toEpochMilli()).build();
+    }
+    if (survey == null) {
+      return true;
+    }
+    ServerReport report = survey.toBuilder().mergeFrom(driverState.get()).build();
+    return (report.equals(sent) && !hasPassed(REPEAT, sentAt)) || send(report);
+  }
+
+  private boolean hasPassed(Duration duration, Instant since) {
+    return Duration.between(since, clock.instant()).abs().compareTo(duration) >= 0;
+  }
+
+  private boolean send(ServerReport report) {
+    try {
+      // A request that fails may have been applied.
+      sent = null;
+      cluster.accept(report);
+      sent = report;
+      sentAt = clock.instant();
+      return true;
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED && !hasWarned) {
+        hasWarned = true;
+        LOG.warn(
+            getMarker("SurveyReporter.denied"),
+            "the swarm's services are not checked until the driver's user has the role {}",
+            DriverRole.NAME);
+      }
+      return false;
+    }
+  }
+
+  private ServerReport.@Nullable Builder askDocker() {
+    try {
+      return engine
+          .read(docker -> Optional.ofNullable(ServerSurvey.of(docker, images)))
+          .orElse(null);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package dev.trivet.driver.docker.agent;
+
+import dev.trivet.docker.model.DockerApi;
+import dev.trivet.docker.model.DockerInfo;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * Brings the driver and its keeper to this agent's version, and makes the driver known to the
+ * swarm. When the agent itself ends, the driver goes on.
+ *
+ * <p>Usage: {@code VolumeAgent [--until-ready] ENDPOINTS}. The driver's image is the agent's own.
+ * With the option, the JVM exits once nothing is left to do, and {@code deploy/image/agent} starts
+ * it again when that changes. The stack file of 0.1.0 runs it without, so there it stays.
+ */
+public final class VolumeAgent {
+  private static final String UNTIL_READY = "--until-ready";
+
+  /** A stopped driver is noticed this soon, because its mounts' sessions are running out. */
+  private static final Duration TICK = Duration.ofMillis(500);
+
+  private static final int TICKS_PER_ROUND = 8;
+
+  private final DockerEngine engine;
+  private final String ownContainer;
+  private final String endpoints;
+  private final Access access;
+  private final DriverSupervisor driver;
+  private final KeeperPlugin keeper;
+  private final VolumeUsers users;
+  private String lastMessage = "";
+
+  /** Whether the last round found nothing to do. */
+  private boolean isSettled;
+
+  /**
+   * @param ownContainer the name or id of the container that this agent runs in
+   * @param endpoints client addresses of the nodes, HOST:PORT, separated by commas
+   */
+  VolumeAgent(
+      DockerEngine engine,
+      String ownContainer,
+      String endpoints,
+      Access access,
+      KeeperPlugin.Packer packer) {
+    this.engine = engine;
+    this.ownContainer = ownContainer;
+    this.endpoints = endpoints;
+    this.access = access;
+    this.driver = new DriverSupervisor(engine, this::log);
+    this.keeper = new KeeperPlugin(engine, packer, this::log);
+    this.users = new VolumeUsers(engine, this::log);
+  }
+
+  /**
+   * Runs until it is stopped, or with the option until the driver is ready.
+   *
+   * @param arguments the client addresses of the nodes
+   * @throws IOException when a secret cannot be read
+   * @throws InterruptedException never in practice: nothing interrupts the main thread
+   */
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    boolean exitsWhenReady = arguments.length > 0 && arguments[0].equals(UNTIL_READY);
+    if (arguments.length != (exitsWhenReady ? 2 : 1)) {
+      System.err.println("usage: VolumeAgent HOST:PORT,HOST:PORT,...");
+      System.exit(2);
+    }
+    VolumeAgent agent =
+        new VolumeAgent(
+            DockerEngine.local(),
+            // A container's host name is its id, unless it is given another.
+            System.getenv().getOrDefault("HOSTNAME", ""),
+            arguments[arguments.length - 1],
+            Access.given(System.getenv(), Path.of("/")),
+            KeeperFiles.ofImage());
+    while (!(agent.look() && exitsWhenReady)) {
+      agent.pause();
+    }
+  }
+
+  private void pause() throws InterruptedException {
+    try {
+      for (int tick = 0; tick < (isSettled ? TICKS_PER_ROUND : 2); tick++) {
+        Thread.sleep(TICK);
+        if (!driver.isRunning()) {
+          return;
+        }
+      }
+    } catch (IOException _) {
+      // The next round reports it.
+    }
+  }
+
+  /**
+   * One round. A failed one is reported and tried again: daemons restart.
+   *
+   * @return whether the driver and the keeper of this version run, and the driver is announced
+   */
+  boolean look() {
+    isSettled = false;
+    try {
+      DriverContainer wanted = new DriverContainer(ownImage(), endpoints, access);
+      DriverSupervisor.State state = driver.reconcile(wanted, keeper.isRunning());
+      // Docker holds up every use of volumes while it waits for a driver that is not listening.
+      if (state == DriverSupervisor.State.STARTING || !isAnnounced()) {
+        log("the driver is not responding yet");
+        return false;
+      }
+      boolean isCurrent = state == DriverSupervisor.State.CURRENT;
+      if (!isCurrent) {
+        // The driver of an earlier release leaves this to its agent.
+        users.check(engine.runningContainers());
+      }
+      boolean hasKeeper = keeper.install(() -> isCurrent && driver.responds());
+      // deploy/image/agent repeats this message.
+      log("the driver runs and is announced" + remark(state));
+      isSettled = isCurrent || (state == DriverSupervisor.State.OUTDATED && !users.hasSuspects());
+      return isCurrent && hasKeeper;
+    } catch (IOException e) {
+      log("will try again: " + e.getMessage());
+      return false;
+    }
+  }
+
+  private static String remark(DriverSupervisor.State state) {
+    return switch (state) {
+      case CURRENT, STARTING -> "";
+      case HANDING_OVER ->
+          ", but with older settings until the new one takes over (see: docker logs "
+              + DriverContainer.NAME
+              + ")";
+      case OUTDATED ->
+          ", but with older settings: it is replaced once no container here uses a volume"
+              + " (drain this server, then make it active again)";
+    };
+  }
+
+  /**
+   * The id of the image that this agent runs. A swarm pulls an image from a registry by its digest,
+   * and leaves no name by which Docker would find it.
+   */
+  private String ownImage() throws IOException {
+    String image = engine.read(docker -> docker.container(ownContainer)).imageId();
+    if (image.isEmpty()) {
+      throw new IOException("Docker names no image of container " + ownContainer);
+    }
+    return image;
+  }
+
+  /**
+   * Swarm places a task only on servers that have announced its volume driver. Docker announces one
+   * only after its first use, such as a listing of the volumes.
+   */
+  private boolean isAnnounced() throws IOException {
+    if (knowsDriver(engine.read(DockerApi::info))) {
+      return true;
+    }
+    var _ = engine.read(docker -> docker.volumes(DockerApi.ALL));
+    return knowsDriver(engine.read(DockerApi::info));
+  }
+
+  static boolean knowsDriver(DockerInfo info) {
+    return info.volumeDrivers().contains(DriverContainer.DRIVER);
+  }
+
+  /** A message that repeats the last one is not printed. */
+  private void log(String text) {
+    if (!text.equals(lastMessage)) {
+      print(text);
+      lastMessage = text;
+    }
+  }
+
+  /** The installer and {@code deploy/image/agent} look for the prefix. */
+  static void print(String text) {
+    System.out.println("volume-agent: " + text);
+  }
+}

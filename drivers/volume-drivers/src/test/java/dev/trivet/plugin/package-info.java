@@ -1,5 +1,0 @@
-/** Tests of the volume driver through Docker's protocol, and of its mount table in isolation. */
-@NullMarked
-package dev.trivet.plugin;
-
-import org.jspecify.annotations.NullMarked;

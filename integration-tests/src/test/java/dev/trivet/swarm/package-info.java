@@ -1,5 +1,0 @@
-/** Parts of the swarm installer against real programs, without a cluster. */
-@NullMarked
-package dev.trivet.swarm;
-
-import org.jspecify.annotations.NullMarked;

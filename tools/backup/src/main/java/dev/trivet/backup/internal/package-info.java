@@ -1,8 +1,0 @@
-/**
- * What a repository offers to backups and restores: a backup's index in parts ({@code SavedIndex}),
- * and chunks and extents wherever they are stored ({@code ContentReader}). Not API.
- */
-@NullMarked
-package dev.trivet.backup.internal;
-
-import org.jspecify.annotations.NullMarked;

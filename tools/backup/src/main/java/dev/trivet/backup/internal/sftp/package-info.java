@@ -1,5 +1,0 @@
-/** A repository's files on an SFTP server. Start at {@code SftpStorage}. */
-@NullMarked
-package dev.trivet.backup.internal.sftp;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Updates a standby from a repository. Start at {@code StandbyUpdate}. */
-@NullMarked
-package dev.trivet.backup.internal.standby;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,225 @@
+package dev.trivet.cli.backup;
+
+import dev.trivet.backup.format.Retries;
+import dev.trivet.backup.sftp.SftpLocation;
+import dev.trivet.backup.sftp.SftpStorage;
+import dev.trivet.backup.sftp.SshCredentials;
+import dev.trivet.backup.repository.Progress;
+import dev.trivet.backup.repository.RateLimit;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.DirectoryStorage;
+import dev.trivet.backup.storage.S3Storage;
+import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.options.Quantities;
+import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.client.Durations;
+import dev.trivet.client.internal.input.InputText;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.FileErrors;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options that locate and unlock a repository. */
+public final class RepositoryOptions {
+  private static final int MIN_KEY_CHARS = 16;
+  private static final Pattern S3 =
+      Pattern.compile("(?i:s3)://([A-Za-z0-9][A-Za-z0-9._-]*)(?:/+(.*?))?/*");
+  private static final Pattern SHARE = Pattern.compile("//([^/]+)/.+");
+
+  @Option(
+      names = "--repo",
+      paramLabel = "LOCATION",
+      description = "DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
+  private String location = "";
+
+  @Option(
+      names = "--repo-key-file",
+      paramLabel = "FILE",
+      description = "A file with the repository's encryption key, of at least 16 characters.")
+  private @Nullable Path keyFile;
+
+  @Option(
+      names = "--repo-endpoint",
+      paramLabel = "URL",
+      description = "The S3 server of an s3:// repository, such as https://s3.example.com.")
+  private String endpoint = "";
+
+  @Option(
+      names = "--repo-bandwidth",
+      paramLabel = "SIZE",
+      description = "Transfer at most this many bytes per second on average, such as 20m.")
+  private String bandwidth = "0";
+
+  @Option(
+      names = "--repo-lock-wait",
+      paramLabel = "DURATION",
+      defaultValue = "1h",
+      description =
+          "How long a backup waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
+  private String lockWait = "";
+
+  @Mixin private final SshOptions ssh = new SshOptions();
+
+  /** A storage is created before the progress of its repository, but writes only afterwards. */
+  private volatile Consumer<String> notes = _ -> {};
+
+  public boolean isGiven() {
+    return !InputText.trim(location).isEmpty();
+  }
+
+  public boolean hasKey() {
+    return keyFile != null;
+  }
+
+  /** Takes this file as if it had been given. */
+  public void useKeyFile(Path file) {
+    keyFile = file;
+  }
+
+  /** The caller closes it. */
+  public Storage storage(S3KeyOptions accessKey) {
+    String text = InputText.trim(location);
+    if (SftpLocation.isUrl(text)) {
+      return new SftpStorage(
+          SftpLocation.parse(text), ssh.credentials(), note -> notes.accept(note));
+    }
+    Matcher s3 = S3.matcher(text);
+    if (s3.matches()) {
+      String prefix = s3.group(2) == null || s3.group(2).isEmpty() ? "" : s3.group(2) + "/";
+      URI uri = endpointUri();
+      return new S3Storage(
+          accessKey.key().at(uri),
+          s3.group(1),
+          prefix,
+          new Retries(Retries.Limits.DEFAULT, note -> notes.accept(note)));
+    }
+    if (text.isEmpty() || text.matches("(?i)(s3:|[a-z][a-z0-9+.-]*://).*")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--repo must be a directory, s3://BUCKET/PREFIX or sftp://USER@HOST/PATH, got '"
+              + text
+              + "'");
+    }
+    if (looksRemote(text)) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              "--repo must be a directory, s3://BUCKET/PREFIX or sftp://USER@HOST/PATH, but '%s' looks like another machine%s"
+                  .formatted(
+                      text,
+                      Files.isRegularFile(Path.of(text, "config"))
+                          ? "; earlier backups went to the local directory "
+                              + Path.of(text).toAbsolutePath()
+                          : "")),
+          "write it as sftp://USER@HOST/PATH, or mount it (NFS, SMB) and give the mount point;"
+              + " for a local directory of this name, put ./ before it");
+    }
+    return new DirectoryStorage(Path.of(text));
+  }
+
+  /** A colon before the first slash, as for scp, restic and rclone, or the name of an SMB share. */
+  public static boolean looksRemote(String location) {
+    Matcher share = SHARE.matcher(location);
+    // A script that joins two paths may also produce two leading slashes.
+    return share.matches()
+        ? !Files.isDirectory(Path.of("/", share.group(1)))
+        : location.startsWith("\\\\") || location.matches("(?s)[^/]*:.*");
+  }
+
+  private URI endpointUri() {
+    String text = InputText.trim(endpoint);
+    String problem =
+        "an s3:// repository needs --repo-endpoint http[s]://HOST[:PORT], got '" + text + "'";
+    try {
+      URI uri = new URI(text.replaceAll("/+$", ""));
+      if (!List.of("http", "https").contains(String.valueOf(uri.getScheme()))
+          || uri.getHost() == null
+          || uri.getPort() > 65_535) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(problem);
+      }
+      return uri;
+    } catch (URISyntaxException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(problem, e);
+    }
+  }
+
+  /** Passes these options on to a command that runs on another machine. */
+  public ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
+    String text = InputText.trim(location);
+    List<String> arguments = new ArrayList<>(command);
+    arguments.addAll(
+        List.of("--repo=" + text, "--repo-bandwidth=" + bandwidth, "--repo-lock-wait=" + lockWait));
+    Map<String, String> files = new TreeMap<>();
+    files.put("repo-key-file", keyFile == null ? "" : passphrase(keyFile));
+    if (SftpLocation.isUrl(text)) {
+      SshCredentials credentials = ssh.credentials();
+      files.put("repo-known-hosts", credentials.knownHosts());
+      files.put("repo-ssh-key", credentials.privateKey());
+      files.put("repo-ssh-password-file", credentials.password());
+    } else if (S3.matcher(text).matches()) {
+      S3KeyOptions.Key key = accessKey.key();
+      if (!key.sessionToken().isEmpty()) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "a service needs a permanent access key, and AWS_SESSION_TOKEN marks this one as temporary");
+      }
+      arguments.addAll(
+          List.of(
+              "--repo-endpoint=" + endpointUri(),
+              "--region=" + key.region(),
+              "--access-key-id=" + key.id()));
+      files.put("secret-key-file", key.secret());
+    } else {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a service may run on any server, so --repo must be s3://BUCKET/PREFIX or sftp://USER@HOST/PATH");
+    }
+    files.values().removeIf(String::isEmpty);
+    return new ServiceCommand(arguments, files);
+  }
+
+  public Repository.Options options(Progress progress) {
+    notes = progress::note;
+    RateLimit limit = new RateLimit(Quantities.rate("--repo-bandwidth", bandwidth, progress::note));
+    return new Repository.Options(
+        keyFile == null ? null : passphrase(keyFile), limit, Durations.parse(lockWait), progress);
+  }
+
+  /** Text is used without the white space at its ends; any other content as hexadecimal digits. */
+  private static String passphrase(Path file) {
+    byte[] bytes;
+    try {
+      bytes = InputText.bytesOf(file);
+    } catch (IOException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "cannot read --repo-key-file " + file + ": " + FileErrors.reason(e), e);
+    }
+    String passphrase;
+    try {
+      passphrase =
+          InputText.trim(
+              InputText.charsetOf(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+    } catch (CharacterCodingException _) {
+      passphrase = HexFormat.of().formatHex(bytes);
+    }
+    if (passphrase.length() < MIN_KEY_CHARS) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the key in %s has fewer than %d characters; 'head -c 32 /dev/urandom | base64' makes one"
+              .formatted(file, MIN_KEY_CHARS));
+    }
+    return passphrase;
+  }
+}

@@ -1,0 +1,71 @@
+package dev.trivet.cli.backup;
+
+import dev.trivet.backup.repository.Retention;
+import dev.trivet.cli.options.TypedValues;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.cli.settings.OfOneCommand;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that say which backups a prune keeps. */
+public final class RetentionOptions implements OfOneCommand {
+  @Option(
+      names = {"--keep-last", "--keep"},
+      paramLabel = "N",
+      description = "Keep the last N backups.")
+  private @Nullable Integer last;
+
+  @Option(
+      names = "--keep-hourly",
+      converter = TypedValues.Hours.class,
+      paramLabel = "N",
+      description = "Keep one backup for each of N hours.")
+  private @Nullable Integer hourly;
+
+  @Option(
+      names = "--keep-daily",
+      converter = TypedValues.Days.class,
+      paramLabel = "N",
+      description = "Keep one backup for each of N days.")
+  private @Nullable Integer daily;
+
+  @Option(
+      names = "--keep-weekly",
+      converter = TypedValues.Weeks.class,
+      paramLabel = "N",
+      description = "Keep one backup for each of N weeks.")
+  private @Nullable Integer weekly;
+
+  @Option(
+      names = "--keep-monthly",
+      converter = TypedValues.Months.class,
+      paramLabel = "N",
+      description = "Keep one backup for each of N months.")
+  private @Nullable Integer monthly;
+
+  public Retention retention() {
+    return new Retention(count(last), count(hourly), count(daily), count(weekly), count(monthly));
+  }
+
+  /** The same options, for another command. */
+  public List<String> arguments() {
+    return Stream.of(
+            "--keep-last=" + count(last),
+            "--keep-hourly=" + count(hourly),
+            "--keep-daily=" + count(daily),
+            "--keep-weekly=" + count(weekly),
+            "--keep-monthly=" + count(monthly))
+        .filter(option -> !option.endsWith("=0"))
+        .toList();
+  }
+
+  private static int count(@Nullable Integer given) {
+    if (given != null && given < 1) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a --keep option must be at least 1, got " + given);
+    }
+    return given == null ? 0 : given;
+  }
+}

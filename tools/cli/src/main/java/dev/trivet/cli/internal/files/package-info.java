@@ -1,8 +1,0 @@
-/**
- * The commands that use a volume's files without a mount, through the {@code java.nio} provider.
- * Start at {@link dev.trivet.cli.internal.files.FilesCommand}.
- */
-@NullMarked
-package dev.trivet.cli.internal.files;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,51 @@
+package dev.trivet.cli.objects;
+
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "sync",
+    description = "Copy new and changed files from a directory to a key prefix, or back.",
+    footer = {
+      "Exactly one of SRC and DST is written trivet:BUCKET[/PREFIX]; the other is a directory.",
+      "Files are compared by content. Links and special files are skipped, and no key is",
+      "written outside the directory.",
+      "Example: trivet blob sync --delete ./site trivet:www/site"
+    })
+final class BlobSyncCommand implements Callable<Integer> {
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+  @Mixin private final PartSizeOption partSize = new PartSizeOption();
+
+  @Parameters(paramLabel = "SRC", index = "0", description = "The source.")
+  private String source = "";
+
+  @Parameters(paramLabel = "DST", index = "1", description = "The destination.")
+  private String destination = "";
+
+  @Option(names = "--delete", description = "Delete from DST what SRC does not have.")
+  private boolean deletes;
+
+  @Option(names = "--dry-run", description = "Print what would be done, and change nothing.")
+  private boolean isDryRun;
+
+  @Option(names = "--create-bucket", description = "Create the bucket if it does not exist.")
+  private boolean createsBucket;
+
+  @Override
+  public Integer call() throws IOException {
+    TreeTransfer.Options options =
+        new TreeTransfer.Options(
+            true, deletes, isDryRun, createsBucket, /* contentType= */ "", partSize.bytes(output));
+    try (TrivetClient client = connection.connect()) {
+      return TreeTransfer.run(client.blobs(), output, options, source, destination);
+    }
+  }
+}

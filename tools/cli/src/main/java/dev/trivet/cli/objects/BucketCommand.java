@@ -1,0 +1,111 @@
+package dev.trivet.cli.objects;
+
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.client.Blobs;
+import dev.trivet.client.ByteSize;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.ListBucketsResponse;
+import dev.trivet.proto.log.BucketRecord;
+import java.time.Instant;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code trivet bucket}. */
+@Command(
+    name = "bucket",
+    description = "Manage buckets, and import them from another S3 server.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      BlobUpdateCommand.AsBucketUpdate.class,
+      BucketRmCommand.class,
+      BucketEventsCommand.class,
+      BucketImportCommand.class
+    })
+public final class BucketCommand {
+  @Command(
+      name = "create",
+      description = "Create a bucket.",
+      footer = "Example: trivet bucket create photos --versioning enabled")
+  int create(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Mixin BucketOptions options,
+      @Parameters(
+              paramLabel = "BUCKET",
+              description = "3 to 63 characters from a-z, 0-9, '.' and '-'.")
+          String name) {
+    String bucket = BlobAddress.parseBucket(name);
+    Consumer<Blobs> update = options.updateOf(bucket, output);
+    try (TrivetClient client = connection.connect()) {
+      client.blobs().createBucket(bucket);
+      try {
+        update.accept(client.blobs());
+      } catch (TrivetException e) {
+        throw new CommandFailure(
+            e,
+            "the bucket was created without these settings; use 'trivet bucket update' or 'trivet bucket rm'");
+      }
+      output.done("created bucket " + bucket);
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "ls",
+      description = "List the buckets.",
+      footer = {
+        "SIZE counts old versions and unfinished uploads, as the quota does.",
+        "Example: trivet bucket ls"
+      })
+  int list(@Mixin Connection connection, @Mixin Output output) {
+    try (TrivetClient client = connection.connect()) {
+      listBuckets(client, output);
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "inspect",
+      description = "Show a bucket's usage and settings, and who has access.",
+      footer = "Example: trivet bucket inspect photos")
+  int inspect(
+      @Mixin Connection connection,
+      @Mixin Output output,
+      @Parameters(paramLabel = "BUCKET", description = "The bucket.") String name) {
+    String bucket = BlobAddress.parseBucket(name);
+    try (TrivetClient client = connection.connect()) {
+      new Details(output).showBucket(client, bucket);
+      return 0;
+    }
+  }
+
+  public static void listBuckets(TrivetClient client, Output output) {
+    var buckets = client.blobs().buckets();
+    if (output.isJson()) {
+      output.message(ListBucketsResponse.newBuilder().addAllBuckets(buckets).build());
+      return;
+    }
+    if (output.isValue()) {
+      buckets.forEach(bucket -> output.line(bucket.getName()));
+      return;
+    }
+    Table table = new Table("BUCKET", "BLOBS", "SIZE", "QUOTA", "CREATED", "OWNER");
+    for (BucketRecord bucket : buckets) {
+      table.row(
+          bucket.getName(),
+          bucket.getObjectCount(),
+          ByteSize.format(
+              bucket.getSizeBytes() + bucket.getOldVersionBytes() + bucket.getUploadBytes()),
+          Table.limit(bucket.getQuotaBytes()),
+          Instant.ofEpochMilli(bucket.getCreatedMillis()),
+          bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
+    }
+    table.print(output);
+  }
+}

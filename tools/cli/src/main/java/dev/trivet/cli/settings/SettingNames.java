@@ -1,0 +1,78 @@
+package dev.trivet.cli.settings;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * The names of options in files and in the environment: {@code get --limit} is {@code get.limit}
+ * and {@code TRIVET_GET_LIMIT}. Options that commands share, such as {@code --endpoints}, have no
+ * command prefix; those that are {@link OfOneCommand} do.
+ */
+final class SettingNames {
+  private SettingNames() {}
+
+  /** The option's main key, which {@code --print-config} shows: that of its first long name. */
+  static String of(OptionSpec option) {
+    return keys(option).getFirst();
+  }
+
+  /** One key for each long name of the option. */
+  static List<String> keys(OptionSpec option) {
+    CommandSpec command = option.command();
+    String prefix = isShared(command, option) ? "" : path(command);
+    return longNames(option).stream().map(name -> prefix + name.substring(2)).toList();
+  }
+
+  static List<String> longNames(OptionSpec option) {
+    return Stream.of(option.names()).filter(name -> name.startsWith("--")).toList();
+  }
+
+  static String variable(String key) {
+    return "TRIVET_" + key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
+  }
+
+  /** Every name, with its variable, of a command and those below it. */
+  static Map<String, String> all(CommandLine commandLine) {
+    Map<String, String> names = new TreeMap<>();
+    collect(commandLine, names);
+    return names;
+  }
+
+  private static void collect(CommandLine commandLine, Map<String, String> names) {
+    for (OptionSpec option : commandLine.getCommandSpec().options()) {
+      if (isSetting(option)) {
+        keys(option).forEach(key -> names.put(key, variable(key)));
+      }
+    }
+    commandLine.getSubcommands().values().forEach(below -> collect(below, names));
+  }
+
+  /** All options are settings, except for help and those that select or print the configuration. */
+  static boolean isSetting(OptionSpec option) {
+    return !option.usageHelp()
+        && option.longestName().startsWith("--")
+        && !option.longestName().equals("--config")
+        && !option.longestName().equals("--print-config");
+  }
+
+  private static boolean isShared(CommandSpec command, OptionSpec option) {
+    return command.mixins().values().stream()
+        .filter(mixin -> !(mixin.userObject() instanceof OfOneCommand))
+        .anyMatch(mixin -> mixin.findOption(option.longestName()) != null);
+  }
+
+  private static String path(CommandSpec command) {
+    List<String> names = new ArrayList<>();
+    for (CommandSpec at = command; at.parent() != null; at = at.parent()) {
+      names.addFirst(at.name());
+    }
+    return names.isEmpty() ? "" : String.join(".", names) + ".";
+  }
+}

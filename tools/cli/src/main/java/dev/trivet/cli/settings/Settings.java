@@ -1,0 +1,246 @@
+package dev.trivet.cli.settings;
+
+import dev.trivet.errors.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.IDefaultValueProvider;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Option values from the environment and the settings file. Installed before the command line is
+ * parsed, so that the precedence is: flag, environment, file, default.
+ */
+public final class Settings implements IDefaultValueProvider {
+  /** One option's value and where it is from. */
+  public record Setting(String name, String value, String origin) {}
+
+  /** An environment that sets nothing and disables the search for a file. */
+  public static final Map<String, String> NO_ENVIRONMENT = Map.of("TRIVET_CONFIG", "/dev/null");
+
+  private static final String PREFIX = "TRIVET_";
+
+  /** Variables of the launcher, the nodes' containers and commands that run under a lock. */
+  private static final Set<String> OTHERS =
+      Set.of(
+          "TRIVET_CONFIG",
+          "TRIVET_JVM_COMPILER",
+          "TRIVET_JVM_OPTIONS",
+          "TRIVET_LIB",
+          "TRIVET_INITIAL",
+          "TRIVET_NAME",
+          "TRIVET_HOST",
+          "TRIVET_LOCK_KEY",
+          "TRIVET_LOCK_TOKEN");
+
+  /**
+   * The options that most commands share. A server's file sets some for every command, and finding
+   * them among all commands would take longer than most run.
+   */
+  static final Set<String> COMMON =
+      Set.of(
+          "endpoints",
+          "timeout",
+          "user",
+          "password",
+          "password-file",
+          "cacert",
+          "cert",
+          "key",
+          "output");
+
+  /**
+   * Variables of the stack files, and those that container engines set for a service named trivet.
+   */
+  private static final Pattern FOREIGN =
+      Pattern.compile("TRIVET_STACK_.*|TRIVET_(.*_)?(SERVICE_HOST|SERVICE_PORT.*|PORT_\\d.*)");
+
+  /**
+   * The format in which container engines give a service's port. A bare number is an option's
+   * value.
+   */
+  private static final Pattern ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+
+  private final Map<String, String> environment;
+  private final SettingsFile file;
+
+  private Settings(Map<String, String> environment, SettingsFile file) {
+    this.environment = Map.copyOf(environment);
+    this.file = file;
+  }
+
+  /**
+   * Reads file and environment, and gives both to the command line.
+   *
+   * @param all every command there is, for names that the given command line does not know
+   * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT for an unknown name, a name that is
+   *     set twice, or a file that cannot be read
+   */
+  public static Settings apply(
+      CommandLine commandLine,
+      String[] arguments,
+      Map<String, String> environment,
+      Supplier<CommandLine> all) {
+    String named = fileOf(arguments);
+    SettingsFile file =
+        SettingsFile.find(
+            named.isEmpty() ? environment.getOrDefault("TRIVET_CONFIG", "") : named, environment);
+    Settings settings = new Settings(environment, file);
+    settings.requireKnown(commandLine, all);
+    commandLine.setDefaultValueProvider(settings);
+    commandLine.setExecutionStrategy(
+        parsed -> {
+          raiseFlags(parsed);
+          return new CommandLine.RunLast().execute(parsed);
+        });
+    return settings;
+  }
+
+  /**
+   * A flag without a value is true. The parser would give it the opposite of its default, which it
+   * takes from the environment and the file.
+   */
+  private static void raiseFlags(ParseResult parsed) {
+    List<String> given = parsed.originalArgs();
+    for (ParseResult at = parsed; at != null; at = at.subcommand()) {
+      for (OptionSpec option : at.matchedOptions()) {
+        boolean hasValue =
+            Stream.of(option.names())
+                .anyMatch(name -> given.stream().anyMatch(word -> word.startsWith(name + "=")));
+        if (option.typeInfo().isBoolean() && option.arity().max() == 0 && !hasValue) {
+          option.setValue(true);
+        }
+      }
+    }
+  }
+
+  /** The flag decides which file is read, so it is looked for before all others. */
+  private static String fileOf(String[] arguments) {
+    for (int i = 0; i < arguments.length && !arguments[i].equals("--"); i++) {
+      if (arguments[i].startsWith("--config=")) {
+        return arguments[i].substring("--config=".length());
+      }
+      if (arguments[i].equals("--config") && i + 1 < arguments.length) {
+        return arguments[i + 1];
+      }
+    }
+    return "";
+  }
+
+  private void requireKnown(CommandLine commandLine, Supplier<CommandLine> all) {
+    Map<String, String> known = SettingNames.all(commandLine);
+    for (String key : COMMON) {
+      known.put(key, SettingNames.variable(key));
+    }
+    if (!unknownKeys(known).isEmpty() || !unknownVariables(known).isEmpty()) {
+      known = SettingNames.all(all.get());
+    }
+    for (String key : unknownKeys(known)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "%s sets the unknown key '%s'; did you mean '%s'?"
+              .formatted(file.name(), key, Nearest.to(key, known.keySet())));
+    }
+    for (String variable : unknownVariables(known)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the environment sets the unknown variable %s; did you mean %s?"
+              .formatted(variable, Nearest.to(variable, known.values())));
+    }
+  }
+
+  private List<String> unknownKeys(Map<String, String> known) {
+    return file.values().keySet().stream().filter(key -> !known.containsKey(key)).sorted().toList();
+  }
+
+  private List<String> unknownVariables(Map<String, String> known) {
+    return environment.keySet().stream()
+        .filter(name -> name.startsWith(PREFIX))
+        .filter(name -> !OTHERS.contains(name) && !isForeign(name))
+        .filter(name -> !known.containsValue(name))
+        .sorted()
+        .toList();
+  }
+
+  private boolean isForeign(String name) {
+    return FOREIGN.matcher(name).matches()
+        || (name.endsWith("_PORT")
+            && ADDRESS.matcher(environment.getOrDefault(name, "")).matches());
+  }
+
+  @Override
+  public @Nullable String defaultValue(ArgSpec argument) {
+    if (!(argument instanceof OptionSpec option) || !SettingNames.isSetting(option)) {
+      return null;
+    }
+    List<Setting> found = lookUp(option);
+    if (found.stream().map(Setting::value).distinct().count() > 1) {
+      throw new CommandLine.ParameterException(
+          option.command().commandLine(),
+          "%s and %s are the same setting but have different values"
+              .formatted(found.getFirst().name(), found.getLast().name()));
+    }
+    return found.isEmpty() ? null : found.getFirst().value();
+  }
+
+  /** The option's values under any of its names: from the environment, or else from the file. */
+  private List<Setting> lookUp(OptionSpec option) {
+    List<Setting> variables = new ArrayList<>();
+    List<Setting> keys = new ArrayList<>();
+    for (String key : SettingNames.keys(option)) {
+      String variable = SettingNames.variable(key);
+      String inEnvironment = inEnvironment(key);
+      if (inEnvironment != null) {
+        variables.add(new Setting(variable, inEnvironment, "environment " + variable));
+      }
+      String inFile = file.values().get(key);
+      if (inFile != null) {
+        keys.add(new Setting(key, inFile, "file " + file.name()));
+      }
+    }
+    return variables.isEmpty() ? keys : variables;
+  }
+
+  /**
+   * An option's value in the environment or the file, by its name in the file; null if it has none.
+   */
+  public @Nullable String valueOf(String key) {
+    String variable = inEnvironment(key);
+    return variable != null ? variable : file.values().get(key);
+  }
+
+  private @Nullable String inEnvironment(String key) {
+    String value = environment.get(SettingNames.variable(key));
+    return value == null ? null : SettingsFile.trimmed(key, value);
+  }
+
+  /** Every option of the command that was parsed, in the order of their names. */
+  public List<Setting> of(ParseResult parsed) {
+    List<Setting> settings = new ArrayList<>();
+    for (OptionSpec option : parsed.commandSpec().options()) {
+      if (SettingNames.isSetting(option)) {
+        Object value = option.getValue();
+        settings.add(
+            new Setting(
+                SettingNames.of(option),
+                value == null ? "" : value.toString(),
+                origin(parsed, option)));
+      }
+    }
+    settings.sort((a, b) -> a.name().compareTo(b.name()));
+    return settings;
+  }
+
+  private String origin(ParseResult parsed, OptionSpec option) {
+    if (parsed.hasMatchedOption(option)) {
+      return "flag " + SettingNames.longNames(option).getFirst();
+    }
+    return lookUp(option).stream().map(Setting::origin).findFirst().orElse("default");
+  }
+}

@@ -1,0 +1,5 @@
+/** The commands below {@code trivet webhook}. */
+@NullMarked
+package dev.trivet.cli.webhooks;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,94 @@
+package dev.trivet.s3import;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.transfer.ObjectListing;
+import dev.trivet.client.Blobs;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.blobs.UpdateBucket;
+import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.proto.log.BucketRecord;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The bucket in Trivet that an import writes to. Thread-safe. */
+final class TargetBucket {
+  private static final int LOOKUP_PAGE = 16;
+
+  private final Blobs blobs;
+  private final String name;
+
+  /** Null in a dry run if the bucket does not exist. */
+  private final @Nullable BucketRecord initial;
+
+  @GuardedBy("this") private Versioning versioning;
+
+  private TargetBucket(Blobs blobs, String name, @Nullable BucketRecord initial) {
+    this.blobs = blobs;
+    this.name = name;
+    this.initial = initial;
+    this.versioning = initial == null ? Versioning.UNVERSIONED : initial.getVersioning();
+  }
+
+  static TargetBucket open(Blobs blobs, String name, boolean creates) {
+    if (creates) {
+      blobs.ensureBucket(name);
+    }
+    BucketRecord found =
+        blobs.buckets().stream().filter(each -> each.getName().equals(name)).findAny().orElse(null);
+    if (creates && found == null) {
+      throw ErrorCode.PERMISSION_DENIED.exception("bucket '" + name + "' belongs to another user");
+    }
+    return new TargetBucket(blobs, name, found);
+  }
+
+  Blobs blobs() {
+    return blobs;
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Whether it had any version before this import. */
+  boolean wasInUse() {
+    return initial != null && initial.getObjectCount() + initial.getOldVersionCount() > 0;
+  }
+
+  synchronized Versioning versioning() {
+    return versioning;
+  }
+
+  synchronized void setVersioning(Versioning wanted) {
+    if (versioning != wanted) {
+      blobs.updateBucket(UpdateBucket.newBuilder().setBucket(name).setVersioning(wanted).build());
+      versioning = wanted;
+    }
+  }
+
+  ObjectListing versions() {
+    return initial == null ? ObjectListing.empty() : ObjectListing.versions(blobs, name, "");
+  }
+
+  /** The versions of one key, as {@link #take} returns them. */
+  List<Manifest> versionsOf(String key) {
+    return initial == null
+        ? List.of()
+        : take(ObjectListing.versions(blobs, name, key).inPagesOf(LOOKUP_PAGE), key);
+  }
+
+  /**
+   * Consumes a key's versions. Returns a limited number, newest first and without their metadata.
+   */
+  static List<Manifest> take(ObjectListing listing, String key) {
+    List<Manifest> versions = new ArrayList<>();
+    while (listing.isAt(key)) {
+      Manifest version = listing.next().getManifest();
+      if (versions.size() <= SourceVersion.MAX_PER_KEY) {
+        versions.add(version.toBuilder().clearMetadata().clearHeaders().clearContentType().build());
+      }
+    }
+    return versions;
+  }
+}

@@ -1,0 +1,192 @@
+package dev.trivet.transfer;
+
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
+import dev.trivet.client.BlobSource;
+import dev.trivet.client.Blobs;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.api.PutBlobHeader;
+import dev.trivet.proto.blobs.CreateUpload;
+import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.proto.blobs.Part;
+import dev.trivet.proto.blobs.TransferStep;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/**
+ * Stores a file or a stream as one blob: with a single put if it fits in one part, otherwise in
+ * parts, which have no overall time limit. Either way the blob has the content's SHA-256. Used
+ * once, by one thread.
+ */
+public final class FileUpload {
+  public static final int DEFAULT_PART_BYTES = 64 << 20;
+
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  /**
+   * After these errors a single put may still succeed: the cluster is too old for resumable
+   * uploads, the quota has no room for the parts beside the blob that they replace, or another
+   * process has ended the upload.
+   */
+  private static final Set<ErrorCode> ONLY_OF_PARTS =
+      Set.of(
+          ErrorCode.UNIMPLEMENTED,
+          ErrorCode.UPGRADE_NOT_FINALIZED,
+          ErrorCode.BUCKET_QUOTA_EXCEEDED,
+          ErrorCode.UPLOAD_NOT_FOUND);
+
+  private final Blobs blobs;
+  private final PutBlobHeader header;
+  private final long partBytes;
+  private final List<Part> parts = new ArrayList<>();
+
+  /** Covers the bytes of {@code parts} between calls of {@link #addPart}. */
+  private MessageDigest sha256 = Hashes.sha256();
+
+  /**
+   * @param header the bucket, the key and the content type
+   */
+  public FileUpload(Blobs blobs, PutBlobHeader header, long partBytes) {
+    this.blobs = blobs;
+    this.header = header;
+    this.partBytes = partBytes;
+  }
+
+  /**
+   * Stores a regular file, without sending the parts that an interrupted upload of it has stored.
+   *
+   * @param observer wraps every range that is read, to show progress
+   */
+  public Manifest put(Path file, UnaryOperator<BlobSource> observer) throws IOException {
+    if (Files.size(file) > partBytes) {
+      try {
+        return putInParts(file, observer);
+      } catch (TrivetException e) {
+        if (!ONLY_OF_PARTS.contains(e.code())) {
+          throw e;
+        }
+      }
+    }
+    return blobs.put(header, observer.apply(() -> Files.newInputStream(file)));
+  }
+
+  /** Stores a stream that can be read only once. At most two parts of it are in memory. */
+  public Manifest put(InputStream content) throws IOException {
+    ByteString part = readPart(content);
+    if (part.size() < streamPartBytes()) {
+      return blobs.put(header, part::newInput);
+    }
+    ResumableUpload upload;
+    try {
+      upload = open(UUID.randomUUID().toString());
+    } catch (TrivetException e) {
+      if (!ONLY_OF_PARTS.contains(e.code())) {
+        throw e;
+      }
+      return blobs.put(header, new SequenceInputStream(part.newInput(), content));
+    }
+    try {
+      for (; !part.isEmpty(); part = readPart(content)) {
+        addPart(upload, part::newInput);
+      }
+      return complete(upload);
+    } catch (IOException | TrivetException e) {
+      upload.abortAfter(e);
+      throw e;
+    }
+  }
+
+  private Manifest putInParts(Path file, UnaryOperator<BlobSource> observer) throws IOException {
+    // One descriptor serves all parts, so that a rename cannot mix two files.
+    try (FileChannel channel = FileChannel.open(file)) {
+      long size = channel.size();
+      ResumableUpload upload =
+          open(
+              List.of(
+                      file.toRealPath(),
+                      size,
+                      Files.getLastModifiedTime(file),
+                      partBytes,
+                      header.getContentType())
+                  .toString());
+      try {
+        long offset = 0;
+        for (long length : ResumableUpload.partSizes(size, partBytes)) {
+          addPart(upload, observer.apply(range(channel, offset, length)));
+          if (parts.getLast().getSizeBytes() != length) {
+            IOException shrunk = new IOException(file + " became shorter while it was read");
+            upload.abortAfter(shrunk);
+            throw shrunk;
+          }
+          offset += length;
+        }
+        return complete(upload);
+      } catch (TrivetException e) {
+        if (e.code() == ErrorCode.NO_SPACE || e.code() == ErrorCode.BUCKET_QUOTA_EXCEEDED) {
+          upload.abortAfter(e);
+        }
+        throw e;
+      }
+    }
+  }
+
+  private ResumableUpload open(String identity) {
+    CreateUpload.Builder request =
+        CreateUpload.newBuilder().setBucket(header.getBucket()).setKey(header.getKey());
+    request.getAttributesBuilder().setContentType(header.getContentType());
+    return ResumableUpload.open(blobs, request.build(), identity);
+  }
+
+  private void addPart(ResumableUpload upload, BlobSource content) throws IOException {
+    MessageDigest before = sha256;
+    BlobSource hashed =
+        () -> {
+          sha256 = Hashes.copy(before);
+          return new DigestInputStream(content.open(), sha256);
+        };
+    int number = parts.size() + 1;
+    Part earlier = upload.earlier(number);
+    parts.add(
+        earlier != null && earlier.getEtag().equals(Hashes.md5Of(hashed))
+            ? earlier
+            : upload.put(number, hashed));
+  }
+
+  private Manifest complete(ResumableUpload upload) {
+    return upload.complete(
+        parts, TransferStep.newBuilder().setSha256(ByteString.copyFrom(sha256.digest())));
+  }
+
+  private long streamPartBytes() {
+    return Math.min(partBytes, DEFAULT_PART_BYTES);
+  }
+
+  private ByteString readPart(InputStream content) throws IOException {
+    return ByteString.readFrom(ByteStreams.limit(content, streamPartBytes()), CHUNK_BYTES);
+  }
+
+  private static BlobSource range(FileChannel channel, long offset, long length) {
+    return () ->
+        new FilterInputStream(
+            ByteStreams.limit(Channels.newInputStream(channel.position(offset)), length)) {
+          @Override
+          public void close() {
+            // The next part needs the channel.
+          }
+        };
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests of the parts of the import that need no server. */
-@NullMarked
-package dev.trivet.cli.internal.s3import;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,82 @@
+package dev.trivet.installer.commands;
+
+import dev.trivet.errors.TrivetException;
+import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.installer.deployment.Account;
+import dev.trivet.installer.deployment.ClientConfiguration;
+import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.Credentials;
+import dev.trivet.installer.deployment.Deployment;
+import dev.trivet.installer.deployment.Image;
+import dev.trivet.installer.deployment.SecretReader;
+import dev.trivet.installer.deployment.Secrets;
+import dev.trivet.installer.deployment.Steps;
+import dev.trivet.installer.deployment.SwarmSession;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code trivet swarm login}: writes the client configuration from the swarm's secrets. It needs
+ * only this manager and the swarm's quorum, and changes neither the swarm nor the cluster.
+ */
+public final class ManagerLogin {
+  private ManagerLogin() {}
+
+  /** Returns the settings file. */
+  public static Path run(SwarmSession session) {
+    Deployment deployment = Deployment.require(session);
+    Credentials credentials = Credentials.read(session, deployment);
+    Optional<Account> login = workingLogin(session, deployment, credentials);
+    String id = Secrets.current(Secrets.S3_ID, deployment.secrets());
+    String key = Secrets.current(Secrets.S3_KEY, deployment.secrets());
+    Map<String, String> s3 =
+        SecretReader.read(
+            session, Image.of(deployment.anyNode()).orAnyOn(session.manager()), List.of(id, key));
+    Path settings =
+        new ClientConfiguration(session.options().clientDirectory())
+            .write(deployment.hosts(), credentials.ca(), login.orElse(null));
+    credentials.browserCa().ifPresent(ca -> ClientConfiguration.writeBrowserCa(settings, ca));
+    if (s3.size() == 2) {
+      var _ =
+          ClientConfiguration.writeS3(
+              settings,
+              nearestHost(session, deployment),
+              deployment.s3Port(),
+              s3.getOrDefault(id, ""),
+              s3.getOrDefault(key, ""));
+    }
+    return settings;
+  }
+
+  /** The configuration is needed most when the cluster is in trouble, so that is no failure. */
+  private static Optional<Account> workingLogin(
+      SwarmSession session, Deployment deployment, Credentials credentials) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(session, deployment.hosts(), credentials)) {
+      try {
+        return cluster.logIn() ? cluster.login() : Optional.empty();
+      } catch (TrivetException e) {
+        if (!Steps.isTransient(e.code())) {
+          throw e;
+        }
+        session.progress().say("warning: the password could not be checked: " + e.getMessage());
+        return cluster.login();
+      }
+    }
+  }
+
+  /** That of this manager's node, or else of any node whose server is up. */
+  private static String nearestHost(SwarmSession session, Deployment deployment) {
+    String own = session.managerId();
+    List<SwarmNode> up = deployment.servers().stream().filter(server -> !server.isDown()).toList();
+    return up.stream()
+        .filter(server -> server.id().equals(own))
+        .flatMap(server -> deployment.numberOn(server).stream())
+        .findFirst()
+        .or(() -> up.stream().flatMap(server -> deployment.numberOn(server).stream()).findFirst())
+        .map(deployment::host)
+        .orElseGet(() -> deployment.hosts().getFirst());
+  }
+}

@@ -1,9 +1,0 @@
-package dev.trivet.swarm.internal;
-
-/** A Trivet user's name and password. */
-public record Account(String user, String password) {
-  @Override
-  public String toString() {
-    return user;
-  }
-}

@@ -1,8 +1,0 @@
-/**
- * {@code trivet swarm drill}: moves a service to each other server, and measures how long it is
- * away. Start reading at {@link dev.trivet.swarm.internal.drill.Drill}.
- */
-@NullMarked
-package dev.trivet.swarm.internal.drill;
-
-import org.jspecify.annotations.NullMarked;

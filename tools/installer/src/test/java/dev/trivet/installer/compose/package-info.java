@@ -1,0 +1,5 @@
+/** Tests of reading and writing YAML. */
+@NullMarked
+package dev.trivet.installer.compose;
+
+import org.jspecify.annotations.NullMarked;

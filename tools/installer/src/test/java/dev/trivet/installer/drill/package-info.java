@@ -1,0 +1,5 @@
+/** Tests of drills on a scripted Docker API. */
+@NullMarked
+package dev.trivet.installer.drill;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Tests of the swarm commands' decisions. {@code chaos-tests/swarm} runs the commands themselves.
- */
-@NullMarked
-package dev.trivet.swarm;
-
-import org.jspecify.annotations.NullMarked;
